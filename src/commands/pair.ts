@@ -16,7 +16,7 @@ import { writeSecretFile } from '../app/workspace/secretFile.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
 import { corrected, elsewhere, wn } from '../core/hints/commandLine.js';
-import { EXIT, safeAndNext } from '../core/errors.js';
+import { EXIT, safeAndNext, WnError } from '../core/errors.js';
 import { resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 import { rightInProse } from '../cli/render/memberWords.js';
@@ -45,7 +45,7 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     'By default the new device can write, claim (strong) and add further devices (delegate), as ' +
     'far as this one can. For somebody else’s device, you may want less: --act write, or --act read.\n\n' +
     'If you are in the list of members, a device of your own gets your role. At a terminal, wn asks ' +
-    'whether it is yours. In a script it is, unless you give --act, --path or --expires.';
+    'whether it is yours. A script says so with --own, or gives --act, --path or --expires. Otherwise wn exits with 3.';
   static override readonly flags = {
     ...rightFlags,
     act: Flags.string({
@@ -97,6 +97,12 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     const hasTerms = [act, path, this.flags.expires].some((flag) => flag !== undefined);
     const user = hasTerms ? null : this.flags.own ? 'own' : await askWhoseDevice(context, replica);
     const member = hasTerms || user === 'other' ? null : ownPersonName(replica);
+    if (member !== null && user === null) {
+      throw new WnError('partly', `only a device of your own may get the role of ${member}`, {
+        safe: 'nothing was changed',
+        hint: say`if the new device is yours: ${corrected('pair', { flags: { own: true } })}; if it is another person’s: ${corrected('pair', { flags: { act: 'write' } })}`,
+      });
+    }
     const options = {
       member,
       act: act ?? (user === 'other' ? 'write' : rightsForOwnDevice(replica)),

@@ -39,7 +39,7 @@ import { changedTerms, type TermsOptions } from './terms.js';
 export interface MemberChangeOptions extends TermsOptions, DecisionOptions {
   readonly name: string | undefined;
   readonly endOldSecrets: boolean;
-  /** Don’t ask at a terminal. */
+  /** Ends the rights that the member has given, without a question. */
   readonly yes?: boolean | undefined;
 }
 
@@ -107,7 +107,7 @@ function confirmationFor(
   { number, name, kind, terms }: RosterMember,
   { yes, dryRun }: MemberChangeOptions,
 ): NonNullable<RosterEndingOptions['confirm']> {
-  const asks = context.interactive && yes !== true && dryRun !== true;
+  const asks = yes !== true && dryRun !== true;
   return async ({ revoked: ending }, { after }) => {
     if (kind === 'ci' || outranks(terms.role, after.member(number)!.terms.role)) return;
     await confirmEndOfGivenRights(context, replica, name, { ending, asks });

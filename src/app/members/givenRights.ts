@@ -3,7 +3,7 @@
  * a capability that exceeds the new terms, even by its end alone, and each right below it ends.
  */
 import { WnError } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { corrected, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { firstFew } from '../../core/text/firstFew.js';
@@ -14,7 +14,7 @@ import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 
 const NAMED_MAX = 10;
 
-/** Call this before the change, which ends `ending`. With `asks`, throws unless the user agrees. */
+/** Call this before the change, which ends `ending`. With `asks`, throws `interrupted` after a no, and `partly` without a terminal. */
 export async function confirmEndOfGivenRights(
   context: Context,
   replica: Replica,
@@ -28,7 +28,14 @@ export async function confirmEndOfGivenRights(
   );
   if (given.length === 0) return;
   for (const line of warningLines(member, given)) await warnEvenIfQuiet(context, line);
-  if (!asks || (await context.prompter.confirm(context, { text: 'Go on', flag: '--yes' }))) return;
+  if (!asks) return;
+  if (!context.interactive) {
+    throw new WnError('partly', `nobody has agreed to end the rights that ${member} has given`, {
+      safe: 'nothing was changed',
+      hint: say`if you mean that: ${corrected('member set', { flags: { yes: true } })}`,
+    });
+  }
+  if (await context.prompter.confirm(context, { text: 'Go on', flag: '--yes' })) return;
   throw new WnError('interrupted', 'nothing was changed');
 }
 

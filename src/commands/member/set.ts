@@ -36,7 +36,7 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     'also ends the member’s open invitations. Tickets and grants that give its devices more than ' +
     'the role end, too, even if the role stays.\n\n' +
     'An earlier end, a smaller folder or fewer rights at once end the tickets and grants that the ' +
-    'member has given. Unless you demote the member, wn warns of that, and asks at a terminal.\n\n' +
+    'member has given. Unless you demote the member, wn asks first. A script needs --yes, or wn exits with 3.\n\n' +
     'To make an owner, or to demote another one, more than half of the owners run the same command. ' +
     'Until then it exits with 4, and names those who can still agree. An owner can step down alone.';
   static override readonly args = { member: memberArgument };

@@ -39,7 +39,7 @@ async function follow(machine: SimMachine, hint: string): Promise<void> {
 }
 
 describe('a change of a member that has given a right', () => {
-  it('warns even with -q, and names a way back that keeps unsent work', () =>
+  it('needs --yes in a script, warns even with -q, and names a way back that keeps unsent work', () =>
     inWorld(async (world) => {
       const ann = await found(world);
       const lap = await grantedLaptop(world, ann);
@@ -59,7 +59,11 @@ describe('a change of a member that has given a right', () => {
       const wider = await ann.run('member', 'set', 'server', '--role', 'admin', '--dry-run');
       assert.equal(wider.notices, '');
 
-      const { exit, notices } = await ann.run(...SET_END, '-q');
+      const unasked = await ann.run(...SET_END, '-q');
+      assert.equal(unasked.exit, 3);
+      await ann.ok('sync');
+      await lap.ok('pull');
+      const { exit, notices } = await ann.run(...SET_END, '-q', '--yes');
       assert.equal(exit, 0);
       assert.match(notices, warning);
       assert.equal((await lap.run('sync')).failure?.code, 'denied');

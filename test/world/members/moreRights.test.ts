@@ -158,6 +158,9 @@ describe('more rights', () => {
     'go to a paired or invited device only if a person at a terminal says that it is her own',
     withTeam(async (team, ann) => {
       await ann.ok('config', 'discovery.internet', 'false');
+      const unasked = await ann.run('pair');
+      assert.equal(unasked.exit, 3);
+      assert.match(unasked.failure!.hint!, /is yours: wn pair .*--own/);
       assert.match(await team.pair('lap', ann, [], 'y'), /your own \(ann, owner\)/);
       assert.match(await team.pair('colleague', ann, [], ''), /wn member add NAME/);
       assert.doesNotMatch(await team.pair('pad', ann, ['--own'], ''), /\[y\/N\]/);

@@ -35,7 +35,7 @@ const WAYS: readonly WayIn[] = [
   {
     // `wn member init` is told that this one is Ben's.
     ...{ name: 'paired', before: 'device', after: 'device' },
-    use: (team, ben, name) => team.pair(name, ben, []),
+    use: (team, ben, name) => team.pair(name, ben, ['--own']),
   },
   {
     ...{ name: 'limited', before: 'named', after: 'below' },

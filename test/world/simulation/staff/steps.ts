@@ -350,7 +350,7 @@ export class Staff {
   }
 
   async #setEnd(member: Member, duration: string): Promise<boolean> {
-    const argv = ['member', 'set', member.name, '--expires', duration];
+    const argv = ['member', 'set', member.name, '--expires', duration, '--yes'];
     const order: Order = {
       by: this.#manager('writer'),
       command: { verb: 'devices', member },
