@@ -301,6 +301,14 @@ describe('tasks', function () {
       });
     }
 
+    it('go into a file whose rename isn’t committed yet', async () => {
+      await run('beads', lines({ id: 'a' }));
+      fs.renameSync(join(desk.folder, 'beads/a.md'), join(desk.folder, 'beads/z.md'));
+      const { result } = await run('beads', lines({ id: 'a', title: 'New' }));
+      assert.deepEqual([result.updated, desk.has('beads/a.md')], [1, false]);
+      assert.equal((await desk.ok('show', 'beads/z.md')).fields.title, 'New');
+    });
+
     it('are committed by the next import if a check has refused them', async function () {
       needs(this, 'a POSIX shell');
       await run('beads', lines({ id: 'a' }, { id: 'b' }));

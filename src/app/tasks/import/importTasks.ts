@@ -79,9 +79,17 @@ export async function importTasks(
       hint: `write the file with: ${source.exportCommand}`,
     });
   }
+  const committer = committerOf(context, repository, { token: undefined });
+  const saving = { message: 'save changes before an import' };
+  const usualPath = ({ id }: ImportedTask): string => joinPath(folder, `${fileStemOf(id)}.md`);
+  // Only the history says where a renamed file is. Without its rename, the task would get a second file.
+  const isMissing = (path: string): boolean =>
+    replica.view.entry(path) !== null && work.dir.stat(path) === null;
+  if (tasks.map(usualPath).some(isMissing))
+    await committer.commit({ ...saving, ...(folder && { under: [folder] }), movesOnly: true });
   const former = new FormerPaths(replica);
-  const pathOf = ({ id }: ImportedTask): string => {
-    const path = joinPath(folder, `${fileStemOf(id)}.md`);
+  const pathOf = (task: ImportedTask): string => {
+    const path = usualPath(task);
     if (work.dir.stat(path) !== null) return path;
     const paths = former.at(path).flatMap((node) => replica.view.pathOf(node) ?? []);
     return paths.at(-1) ?? path;
@@ -91,7 +99,6 @@ export async function importTasks(
     .map(({ path }) => path)
     .filter((path) => !matchesPathFilter(path, [folder]));
   const under = folder === '' ? {} : { under: [folder, SCHEMA_PATH, ...moved] };
-  const committer = committerOf(context, repository, { token: undefined });
   // The history must have what the import replaces. That commit may also update the files.
   const existing = located.flatMap(({ task, path }) =>
     work.dir.stat(path) === null
@@ -99,10 +106,8 @@ export async function importTasks(
       : orRefuse(path, [], () => planChange(repository, task, path)),
   );
   const replaced = existing.flatMap(({ path, kind }) => (kind === 'unchanged' ? [] : path));
-  if (replaced.length > 0) {
-    const message = 'save changes before an import';
-    await committer.commit({ message, ...under, only: withFolders(replaced) });
-  }
+  if (replaced.length > 0)
+    await committer.commit({ ...saving, ...under, only: withFolders(replaced) });
   const changes = located.flatMap(({ task, path }) =>
     orRefuse(task.where, refused, () => planChange(repository, task, path)),
   );
