@@ -13,11 +13,7 @@ import { isChangeSelected, isSelected } from '../cli/options/historyWords.js';
 import { renderChanges, totalsText } from '../cli/render/changes.js';
 import { applyView, type ChangeView } from '../cli/render/changeView.js';
 import { PatchGaps } from '../cli/render/gitPatch.js';
-import { hasFlag } from '../core/text/shellWords.js';
 import { compareFiles, type FileComparison } from '../tree/history/compare.js';
-import { wn } from '../core/hints/commandLine.js';
-import { warnEvenIfQuiet } from '../app/workspace/context.js';
-import { say } from '../core/phrase.js';
 import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
 import { EXIT } from '../core/errors.js';
 
@@ -46,7 +42,7 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
     ...changeFlags,
     reverse: Flags.boolean({ char: 'R', description: 'Swap the two sides.' }),
     'exit-code': Flags.boolean({
-      description: 'Exit with 1 if something differs. With --quiet, print nothing.',
+      description: 'Exit with 1 if something differs. --quiet does that too, and prints nothing.',
     }),
   };
   static override readonly examples = [
@@ -54,7 +50,7 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
     'wn diff HEAD~2 --stat',
     'wn diff origin HEAD -- docs/',
     'wn diff docs/ --from "1d ago"',
-    'wn diff --exit-code --quiet || wn commit -m nightly',
+    'wn diff --quiet || wn commit -m nightly',
   ];
   static override readonly result =
     '{files: [{path, change, from?, fields: [{field, from, to}], attributes, hunks: [{oldStart, oldLines, newStart, newLines, lines}], binary?}], stat?: as in wn log}';
@@ -67,7 +63,7 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
     const view = await this.changeView(true);
     const { changes, printed, unmerged } = await this.compare(await this.flushedRepository(), view);
     this.#shown = { changes, printed, unmerged, view };
-    const isSilent = flags['exit-code'] && this.context.quiet && !this.context.json;
+    const isSilent = flags.quiet && !this.context.json;
     const result = isSilent
       ? undefined
       : {
@@ -75,8 +71,9 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
           ...(view.list !== null && { stat: countChangedLines(changes) }),
         };
     if (!this.context.json) await this.printWarnings(printed, view);
-    if (!flags['exit-code'] || changes.length === 0) return result;
-    const message = countWithNoun(changes.length, 'file differs', 'files differ');
+    const count = changes.length || unmerged.length;
+    if (!(flags['exit-code'] || flags.quiet) || count === 0) return result;
+    const message = countWithNoun(count, 'file differs', 'files differ');
     return new ResultWithExitCode(result, EXIT.failed, message);
   }
 
@@ -98,9 +95,9 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
       ? [...(await conflictMarks(repository, undefined)).keys()]
       : [];
     const unmerged = conflicted.filter((path) => isSelected(selection, path));
-    if (view.list === 'name-only' || unmerged.length === 0) return { changes, printed, unmerged };
-    await this.notice(openConflictsText(repository, unmerged));
-    return { changes, printed, unmerged: [] };
+    if (view.list !== 'name-only' && unmerged.length > 0)
+      await this.notice(openConflictsText(repository, unmerged));
+    return { changes, printed, unmerged };
   }
 
   private async printWarnings(changes: readonly FileComparison[], view: ChangeView): Promise<void> {
@@ -108,19 +105,13 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
     const gaps = new PatchGaps(view);
     for (const change of changes) gaps.note(change);
     await this.notices(gaps.warnings());
-    // Scripts rely on the exit code 0, and `notice` would be silent here.
-    if (hasFlag(this.argv, '--quiet') && !this.flags['exit-code'] && changes.length > 0) {
-      await warnEvenIfQuiet(
-        this.context,
-        say`unlike in Git, this exits with 0; for Git’s answer: ${wn('diff', { quiet: true, 'exit-code': true })}`,
-      );
-    }
   }
 
   protected render(_result: DiffResult, out: TextOutput): void {
     const { printed: changes, unmerged, view } = this.#shown;
     const listed = new Set(changes.map(({ diff }) => diff.path));
-    for (const path of unmerged.filter((each) => !listed.has(each))) {
+    const named = view.list === 'name-only' ? unmerged : [];
+    for (const path of named.filter((each) => !listed.has(each))) {
       if (view.endsWithNull) out.raw(`${path}\0`);
       else out.line(path);
     }

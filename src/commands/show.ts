@@ -75,7 +75,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     what: Args.string({
       multiple: true,
       description:
-        'A path, REV:PATH, the id of a file, or a revision and then paths. Default: the last commit at a terminal, else the workspace.',
+        'A path, REV:PATH, the id of a file, or a revision and then paths. Default: the last commit.',
     }),
   };
   static override readonly flags = {
@@ -218,22 +218,13 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
 
   /** True if a flag of Git's says how to print a commit. */
   private get hasCommitFlags(): boolean {
-    const { list, patch } = this.#view;
-    const isStatForScript = list === 'stat' && (this.context.json || this.what !== undefined);
-    return this.#printer !== null || this.flags.patch || (!patch && !isStatForScript);
+    return this.#printer !== null || this.flags.patch || !this.#view.patch;
   }
 
-  /** Git shows the last commit if the line names none. Scripts rely on getting the workspace or the file. */
+  /** As in Git, a line that names nothing means the last commit. So does a path with Git's flags. */
   private async lastCommitIfMeant(repository: Repository): Promise<ShownCommit | null> {
-    const { json, stdout } = this.context;
     const { what } = this;
-    const isBare = what === undefined && !json && !this.flags.strong;
-    if (this.flags.at !== undefined) return null;
-    if (!this.hasCommitFlags && !(isBare && stdout.isTty)) {
-      if (isBare)
-        await this.notice(say`this is the workspace; for the last commit: ${wn('show', ['HEAD'])}`);
-      return null;
-    }
+    if (this.flags.at !== undefined || (what !== undefined && !this.hasCommitFlags)) return null;
     await repository.flush();
     const paths = what === undefined ? undefined : [repository.printedPath(what)];
     const [commit = null] = listedCommits(repository.replica, { path: paths });
@@ -350,7 +341,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const file = shown?.type === 'file' ? shown : blob && (await this.fetched(blob));
     if (file === null) {
       throw new WnError('not_found', `not a file, or not all of it is here: ${this.what ?? '.'}`, {
-        hint: say`${wn('show')} tells what is there; ${wn('sync')} fetches what is missing`,
+        hint: say`${wn('show', [asTyped(this.what ?? '.')])} tells what is there; ${wn('sync')} fetches what is missing`,
       });
     }
     const { replica } = await this.repository();
