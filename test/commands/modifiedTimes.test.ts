@@ -41,7 +41,7 @@ describe('modification times', function () {
     const files = {
       'empty.md': '',
       'fields.md': '---\nstatus: todo\n---\n',
-      'small.bin': Uint8Array.of(0, 1),
+      'small.pdf': Uint8Array.of(0, 1),
       'deep/large.jpg': new Uint8Array(40_000),
     };
     const all = Object.entries(files).map(([path, content], day) => {

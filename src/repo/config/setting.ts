@@ -205,9 +205,10 @@ export const SETTINGS = {
     oneOf('take', 'hold'),
   ),
   'receive.fileTime': spec(
-    'edit',
-    'Whether a received file gets the time of its last edit, or of its arrival, as make needs it.',
-    oneOf('edit', 'arrival'),
+    'auto',
+    'Whether a received file gets the time of its last edit, or of its arrival, as make needs it. ' +
+      'With auto, only notes, documents and photos get the time of their edit.',
+    oneOf('auto', 'edit', 'arrival'),
   ),
   'receive.localEdits': spec(
     'keep',

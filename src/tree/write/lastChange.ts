@@ -5,14 +5,43 @@
 import { hlcMs, stamp, stampTime } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isContentField } from '../../core/model/modifiedTimes.js';
+import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
+import { settingOf } from '../../repo/config/api.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
+import type { Schema } from '../fields/schema.js';
+import { isMedia } from '../scan/largeFiles.js';
+import { isProgramContent } from '../text/programContent.js';
+import type { RenderedNode } from '../text/renderFile.js';
 
 /**
  * A merged file is dated this much after the newer of its sides. The author of that side has a file
  * of that side's time, and the editor there must see that the file has changed again.
  */
 export const MERGE_DELAY_MS = 1_000;
+
+/** Notes programs list these among the notes. */
+const DRAWING = /\.(?:canvas|excalidraw|tldr|drawio)$/i;
+
+/**
+ * False if the file gets the time of its arrival. People sort notes, documents and photos by the time
+ * of their edit. Any other file may be the input of a build, and `make` would miss a change that was
+ * edited before the last build and has arrived after it.
+ */
+export function keepsTimeOfEdit(
+  { config }: Replica,
+  schema: Schema,
+  path: string,
+  shown: RenderedNode,
+): boolean {
+  const setting = settingOf(config, 'receive.fileTime');
+  if (setting !== 'auto') return setting === 'edit';
+  if (isMedia(path) || DRAWING.test(path)) return true;
+  if (!isNote(path)) return false;
+  if (shown.type !== 'file' || shown.base === null) return true;
+  // Some settings are named like notes, such as the zone `example.org`.
+  return !isProgramContent(path, shown.read(), { schema, isExecutable: false });
+}
 
 /** In milliseconds since 1970. Equal on all devices that have the same commits. */
 export function lastChangeMs(replica: Replica, node: NodeId): number {

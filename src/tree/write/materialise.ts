@@ -17,7 +17,7 @@ import { assert, orNull } from '../../core/errors.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, FileWrite, Storage } from '../../core/ports.js';
-import { lastChangeMs, MERGE_DELAY_MS } from './lastChange.js';
+import { keepsTimeOfEdit, lastChangeMs, MERGE_DELAY_MS } from './lastChange.js';
 import {
   signatureAfterWrite,
   statSignatureOf,
@@ -58,7 +58,6 @@ import { byPath, mayFoldNames, parentPath, type SkippedPath } from '../paths/nam
 import { forEachInSteps, ITEMS_PER_STEP, stepAfterPiece } from '../../core/progress.js';
 import { isText } from '../../core/phrase.js';
 import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches, unmark } from './batches.js';
-import { settingOf } from '../../repo/config/api.js';
 import { stepsThatFit } from './room.js';
 import { onePerHeldDisk } from '../scan/heldDisks.js';
 import type { HeldFiles } from './held.js';
@@ -496,11 +495,11 @@ function fileOf(input: Pass, step: WriteStep): FileWrite {
 
 /** Never in the future, since each scan would read such a file again. Undefined means now. */
 function modifiedMsOf(
-  { replica, dir, nowMs }: WritePlanInput,
-  { entry, from, mine }: WriteStep,
+  { replica, dir, schema, nowMs }: WritePlanInput,
+  { entry, shown, from, mine }: WriteStep,
   isSameContent: boolean,
 ): number | undefined {
-  if (settingOf(replica.config, 'receive.fileTime') === 'arrival') return undefined;
+  if (!keepsTimeOfEdit(replica, schema, entry.path, shown)) return undefined;
   const committedMs = lastChangeMs(replica, entry.node);
   const own = mine === null || from === null ? null : orNull(() => dir.stat(from.path));
   if (own === null) return Math.min(committedMs, nowMs());
