@@ -20,6 +20,7 @@ import {
   type SchedulerName,
   type ScheduleListResult,
 } from '../app/schedule/schedule.js';
+import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
 import { groupBy } from '../core/collections.js';
 
 const SCHEDULE_EVERY_MS = 15 * 60_000;
@@ -69,7 +70,8 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     'working. Each workspace has one schedule, and a new one replaces it. Other lines of the ' +
     'crontab stay as they are. The environment variables for logins are stored in a file that ' +
     'only you can read.\n\n' +
-    'wn then tries the logins as a run would, and warns if they fail or will end with your login. ' +
+    'wn then tries the logins as a run would. If they fail, or will end with your login, it keeps ' +
+    'the schedule, says how to repair them, and exits with 3. ' +
     'At a terminal, it offers to install an SSH key that may only sync.';
   static override readonly allowsMissingFolder = true;
   static override readonly flags = {
@@ -110,7 +112,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
   /** True if a new schedule has nobody to sync with. */
   #isAlone = false;
 
-  protected async execute(): Promise<ScheduleResult> {
+  protected async execute(): Promise<Outcome<ScheduleResult>> {
     if (this.flags.list) return this.list();
     if (this.flags.remove) return this.remove();
     const { every: everyMs, jitter: jitterMs = null, tolerate: tolerateMs, commit } = this.flags;
@@ -120,7 +122,11 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     const warnings = await checkNewSchedule(this.context);
     this.#isAlone = await hasNoRemote(this.context);
     if (!this.context.json) await this.notices(result.notes).then(() => this.warnOf(warnings));
-    return { ...result, warnings: warnings.map(({ steps: _, ...warning }) => warning) };
+    const needsRepair = warnings.length > 0 || result.items.some(({ active }) => !active);
+    return partlyIf(
+      { ...result, warnings: warnings.map(({ steps: _, ...warning }) => warning) },
+      needsRepair ? 'the schedule was made, but still needs a repair' : null,
+    );
   }
 
   private async remove(): Promise<ScheduleResult> {

@@ -6,6 +6,7 @@ import { runUpProcess, runUpService } from '../app/up/process.js';
 import { UpRegistry, type OpeningResult } from '../app/up/registry.js';
 import { bringUp, findOrOfferWorkspace, upText, type UpResult } from '../app/up/start.js';
 import { findRepositoryOrNull } from '../app/workspace/location.js';
+import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 
@@ -50,15 +51,17 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
   static override readonly result =
     '{name, path, service, pid, address?, notes, warnings?: [{message, repair, isAfterLogout?}]}; with --foreground, once it runs: {ready, address?, workspaces: [{path, address?, error?}]}';
 
-  protected async execute(): Promise<UpResult | undefined> {
+  protected async execute(): Promise<Outcome<UpResult> | undefined> {
     const { context } = this;
     const { foreground, service, listen, warm } = this.flags;
     const find = (): ReturnType<typeof findOrOfferWorkspace> =>
       findOrOfferWorkspace(context, this.notice);
     if (warm !== undefined) await runWarmProcess(context, warm);
     else if (service && !context.inBatch) await runUpService(context);
-    else if (!foreground) return bringUp(context, await find(), listen);
-    else {
+    else if (!foreground) {
+      const result = await bringUp(context, await find(), listen);
+      return partlyIf(result, result.warnings ? 'it runs, but a login still needs a repair' : null);
+    } else {
       const isOutside = findRepositoryOrNull(context.cwd, context.env) === null;
       const runsOthers = isOutside && (await new UpRegistry(context).list()).length > 0;
       const here = runsOthers ? null : await find();

@@ -100,7 +100,7 @@ describe('a schedule', () => {
         async () => {
           const script = '#!/bin/sh\n[ "$3" != is-active ]\n';
           fs.writeFileSync(join(lap.root, 'bin/systemctl'), script, { mode: 0o755 });
-          await lap.ok('schedule', '--using', 'systemd');
+          await lap.partly('schedule', '--using', 'systemd');
         },
         /systemd doesn’t run/,
         0,

@@ -205,7 +205,7 @@ describe('a login by ssh', function () {
     await inNotes('ssh-add -q');
     protectSshKey(desk);
     const { result } = JSON.parse(
-      await inNotes('wn schedule --using cron --jitter 0s --commit --json'),
+      await inNotes('wn schedule --using cron --jitter 0s --commit --json || [ $? = 3 ]'),
     );
     await inNotes(/ssh-keygen[^"]*/.exec(JSON.stringify(result.warnings))![0]);
     agent.kill();

@@ -148,7 +148,8 @@ describe('wn schedule on each system', function () {
     }
 
     beforeEach(async () => {
-      for (const name of ['systemctl', 'loginctl']) standIn(name, 'exit 0');
+      standIn('systemctl', 'exit 0');
+      standIn('loginctl', 'echo Linger=yes');
       await workspace('desk');
       await result(`clone ${folder} ${root}/lap`);
       await result('new new/b.md');

@@ -26,6 +26,7 @@ describe('a schedule on a host', function () {
   const type = (line: string) => desk.run(`cd ~/notes; ${line}`, shell);
   const attempt = (line: string) => desk.attempt(`cd ~/notes; ${line}`, shell);
   const commandIn = (hint: string): string => hint.trim().split(': ').at(-1)!;
+  const repairIn = (stderr: string): string => commandIn(/^repair: .*/m.exec(stderr)![0]);
 
   async function diagnosis(): Promise<{ level: string; message: string; repair: string }> {
     const { findings } = JSON.parse((await attempt('wn doctor --json')).stdout).result;
@@ -68,9 +69,10 @@ describe('a schedule on a host', function () {
 
   it('warns of an agent that ends, and the key that it suggests outlives the login', async () => {
     const logOut = await logIn('monday');
-    const { stderr } = await attempt(SCHEDULE);
+    const { stderr, exit } = await attempt(SCHEDULE);
+    assert.equal(exit, 3);
     assert.match(stderr, /^warning: scheduled runs log in at origin only through your ssh agent/);
-    assert.doesNotMatch((await attempt(commandIn(stderr))).stderr, /warning:/);
+    await type(repairIn(stderr));
     await logOut();
     assert.equal(await doesCronSync(), true);
     await type('wn schedule --remove');
@@ -93,7 +95,7 @@ describe('a schedule on a host', function () {
 
   it('is reported once its agent has ended, though a sync by hand works, and the repair ends the pause', async () => {
     const logOut = await logIn('monday');
-    await type(SCHEDULE);
+    await attempt(SCHEDULE);
     assert.equal((await diagnosis()).level, 'ok');
     await logOut();
     await logIn('tuesday');
@@ -103,7 +105,8 @@ describe('a schedule on a host', function () {
     assert.equal(level, 'problem');
     assert.match(message, /^scheduled runs can’t log in at origin: .*Permission denied/);
     assert.equal(await doesCronSync(), false);
-    await type(repair);
+    // Tuesday's agent will end, too.
+    assert.equal((await attempt(repair)).exit, 3);
     assert.equal(await doesCronSync(), true);
     assert.equal((await diagnosis()).level, 'ok');
   });
@@ -124,10 +127,11 @@ describe('a schedule on a host', function () {
     const config = 'ControlMaster auto\nControlPath /run/shared\nControlPersist 10m\n';
     fs.writeFileSync(join(desk.home, '.ssh/config'), config);
     await type('ssh server true; rm ~/.ssh/id_ed25519');
-    const { stderr } = await attempt(SCHEDULE);
+    const { stderr, exit } = await attempt(SCHEDULE);
+    assert.equal(exit, 3);
     assert.match(stderr, /^warning: scheduled runs can’t log in at origin/);
     assert.equal((await diagnosis()).level, 'problem');
-    await type(`${commandIn(stderr)}; ssh -O exit server`);
+    await type(`${repairIn(stderr)}; ssh -O exit server`);
     assert.equal(await doesCronSync(), true);
   });
 
@@ -171,13 +175,14 @@ describe('a schedule on a host', function () {
 
   it('says that no cron daemon runs, and how to start it', async () => {
     // In a process namespace, so that no other daemon shows.
-    const script = `${SCHEDULE} 2> ~/said; wn doctor > ~/before || :
+    const script = `${SCHEDULE} 2> ~/said || echo $? > ~/exit; wn doctor > ~/before || :
       $(sed -n 's/^repair: sudo //p' ~/said); wn doctor > ~/after`;
     await desk.run(
       'cd notes; rm -f /run/crond.pid; unshare --pid --fork --mount-proc bash -ec "$SCRIPT"',
       { SCRIPT: script },
     );
     const read = (name: string): string => fs.readFileSync(join(desk.home, name), 'utf8');
+    assert.equal(read('exit'), '3\n');
     assert.match(read('said'), /^warning: the cron daemon isn’t running/);
     assert.match(read('before'), /^problem +schedule +the cron daemon isn’t running/m);
     assert.match(read('after'), /^ok +schedule/m);
@@ -189,7 +194,7 @@ describe('a schedule on a host', function () {
     await type(`${known}; wn remote set-url origin ssh://server:2222/~/notes`);
     const changed = await attempt('wn sync --json');
     await type(commandIn(JSON.parse(changed.stdout).error.hint));
-    const { warnings } = JSON.parse(await type(`${SCHEDULE} --json`)).result;
+    const { warnings } = JSON.parse((await attempt(`${SCHEDULE} --json`)).stdout).result;
     const [, byHand, again = ''] = /: ssh ([^:]*); then: (.*)$/.exec(warnings[0].repair) ?? [];
     await type(`ssh -o StrictHostKeyChecking=accept-new ${byHand} true; ${again}`);
     assert.equal(await doesCronSync(), true);

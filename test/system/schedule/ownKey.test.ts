@@ -35,8 +35,16 @@ describe('the key of an unattended login', function () {
   const withKey = (key: string, words: string) =>
     desk.attempt(`ssh -i ${key} -o BatchMode=yes -S none ${words} < /dev/null`);
 
+  /** Also checks that the exit code is 3 exactly if there is a warning. */
+  async function warningsOf(line: string, variables = {}) {
+    const { stdout, exit } = await desk.attempt(`${line} --json`, variables);
+    const { warnings = [] } = JSON.parse(stdout).result;
+    assert.equal(exit, warnings.length > 0 ? 3 : 0);
+    return warnings;
+  }
+
   async function followRepair(line: string, variables = {}): Promise<void> {
-    const { warnings } = JSON.parse(await desk.run(`${line} --json`, variables)).result;
+    const warnings = await warningsOf(line, variables);
     const commands = warnings[0].repair.slice(warnings[0].repair.indexOf('ssh-keygen'));
     const end = await typeLine(desk, `${line.split(';')[0]}; ${commands}`, { variables });
     assert.equal(end.exit, 0, end.screen);
@@ -65,7 +73,7 @@ describe('the key of an unattended login', function () {
     addSshSettings(desk, 'ControlMaster auto', 'ControlPath /run/user/%C', 'ControlPersist 10m');
     const before = authorized(server);
     assert.match((await typed(SCHEDULE, 'n')).screen, /y\/N[^]*warning[^]*ssh-keygen/);
-    await desk.run(`cd notes; ${SCHEDULE}`);
+    assert.equal((await desk.attempt(`cd notes; ${SCHEDULE}`)).exit, 3);
     assert.deepEqual([authorized(server), await keyFiles()], [before, []]);
 
     const { exit, screen, questions } = await typed(SCHEDULE);
@@ -146,7 +154,10 @@ describe('the key of an unattended login', function () {
     protectSshKey(desk);
     for (const SSH_ASKPASS_REQUIRE of ['prefer', 'force']) {
       const variables = { SSH_ASKPASS: '/bin/false', SSH_ASKPASS_REQUIRE, DISPLAY: ':0' };
-      assert.match(await desk.run(`cd notes; ${SCHEDULE} 2>&1`, variables), /can’t log in/);
+      assert.match(
+        (await warningsOf(`cd notes; ${SCHEDULE}`, variables))[0].message,
+        /can’t log in/,
+      );
       await desk.attempt(CRON_RUNS);
       assert.equal((await desk.attempt('wn -C notes sync', variables)).exit, 15);
     }
@@ -197,7 +208,7 @@ describe('the key of an unattended login', function () {
 
   it('gets a new launcher by the user’s login, and is printed if the server ignores it', async () => {
     const warnings = async () =>
-      JSON.parse(await desk.run(`cd notes; ${SCHEDULE} --json`)).result.warnings.filter(
+      (await warningsOf(`cd notes; ${SCHEDULE}`)).filter(
         ({ message }: { message: string }) => !message.includes('daemon'),
       );
     protectSshKey(desk);
@@ -237,7 +248,7 @@ describe('the key of an unattended login', function () {
     const up = 'WN_SERVICE=none wn up --listen 127.0.0.1:0';
     await desk.run('cd notes; wn config discovery.internet false');
     // The login that is still open proves nothing.
-    const { warnings } = JSON.parse(await desk.run(`cd notes; ${up} --json`)).result;
+    const warnings = await warningsOf(`cd notes; ${up}`);
     assert.match(warnings[0].repair, /ssh-keygen/);
     await logOut();
     assert.doesNotMatch((await typed(up)).screen, /warning/);

@@ -1,6 +1,6 @@
 /** A schedule by systemd, with stand-ins for `systemctl`, `loginctl` and `ssh`. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { removeFolder, tempFolder } from '../../conform/tempdir.js';
@@ -53,9 +53,10 @@ describe('a schedule by systemd', function () {
   });
 
   it('names the command for root where the user may not linger', async () => {
-    const { stderr } = await type('schedule --using systemd');
+    const { stderr, status } = await type('schedule --using systemd');
     const { level, message, repair } = await diagnosis();
-    assert.deepEqual([level, stderr], ['warning', `warning: ${message}\nrepair: ${repair}\n`]);
+    assert.deepEqual([level, status], ['warning', 3]);
+    assert.ok(stderr.startsWith(`warning: ${message}\nrepair: ${repair}\n`), stderr);
     execFileSync('sh', ['-c', repair], { env: variables() });
     assert.equal((await diagnosis()).level, 'ok');
   });
@@ -69,7 +70,8 @@ describe('a schedule by systemd', function () {
     const scheduleBy = (program: string): { repair: string }[] => {
       const line = [program, '-C', join(root, 'notes'), 'schedule', '--using', 'systemd', '--json'];
       const env = { ...variables(), XDG_RUNTIME_DIR, MAY_LINGER: '1' };
-      return JSON.parse(execFileSync(process.execPath, line, { env }).toString()).result.warnings;
+      return JSON.parse(spawnSync(process.execPath, line, { env }).stdout.toString()).result
+        .warnings;
     };
     assert.match(
       scheduleBy(copy)[0]!.repair,

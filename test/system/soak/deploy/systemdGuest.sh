@@ -107,7 +107,7 @@ ben_schedules() {
   local printed
   systemctl mask --runtime --now polkit
   install -o ben -m 600 /home/ann/ben.ticket /home/ben/ticket
-  printed=$(login ben 2>&1 <<<'wn join ticket notes; cd notes; wn schedule --every 1m --jitter 1s --commit')
+  printed=$(login ben 2>&1 <<<'wn join ticket notes; cd notes; wn schedule --every 1m --jitter 1s --commit') || [ $? = 3 ]
   echo "$printed"
   test ! -e /var/lib/systemd/linger/ben
   bash -c "$(sed -n 's/^repair: //p' <<<"$printed")"
