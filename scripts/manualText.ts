@@ -18,7 +18,7 @@ export const JSON_CONTRACT = [
   'With --json, every command prints exactly one JSON document on standard output: ' +
     '{"ok":true,"result":…} or {"ok":false,"error":{"code","message","hint"?}}. This includes usage ' +
     'errors. If a command partly failed, the document has both the error and the result. Lists are ' +
-    '{items, total, next}.',
+    '{items, total, next}, and complete unless you give --limit.',
   'Commands that keep running print one such document per line. Servers (wn serve, relay, anchor) ' +
     'first print {"ready":true,"address":…} when they listen.',
   'With --get KEY, a command prints only one value of its result, such as fields.status or ' +

@@ -73,7 +73,6 @@ import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from '
 import { withArgumentHint, withoutTickets } from './argumentHints.js';
 import { splitTypedLine } from './typedLine.js';
 import { printCommandOutcome } from './present.js';
-import { cutPageWarning, isCutUnseen } from './cutList.js';
 import { missingValueError, resultValueText } from './resultValue.js';
 import { withTerminalDetails } from './terminalDetails.js';
 import { GRACE_MS } from './interrupt.js';
@@ -227,8 +226,6 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       if (this.context.canAsk && this.#unlocksKeyFirst()) await unlockKeyAtTerminal(this.context);
       const returned = await this.execute();
       ending = returned === undefined ? { exit: 0 } : endingOf<Result>(returned);
-      const warning = cutPageWarning(ending.result);
-      if (warning !== null && isCutUnseen(this.argv, this.context)) await this.notice(warning);
     } catch (error) {
       const { session } = this.context.shared;
       const thrown = withSpaceToFree(toWnError(error), this.context.cwd);

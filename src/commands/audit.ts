@@ -9,7 +9,7 @@ import { RECOVERY_KEY_NAME } from '../app/results/memberNames.js';
 import { authorText } from '../app/results/authorship.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { type Page } from '../app/results/paging.js';
-import { LIST_LIMIT_DEFAULT, pageFlagsWith, renderNextPageHint } from '../cli/render/pages.js';
+import { LIST_LIMIT, pageFlags, pageOptions, renderNextPageHint } from '../cli/render/pages.js';
 import { devicesOfAuthor } from '../app/results/authorNames.js';
 import { listPathWriters, type PathWriter, type PathWriters } from '../app/rights/pathWriters.js';
 import { auditPeriod } from '../cli/options/auditPeriod.js';
@@ -47,11 +47,11 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
       helpValue: 'NAME',
       description: 'Only this author, named as in wn log.',
     }),
-    ...pageFlagsWith(`${LIST_LIMIT_DEFAULT}, with a path ${WRITERS_LIMIT}`),
+    ...pageFlags(`${LIST_LIMIT}, with a path ${WRITERS_LIMIT}`),
   };
   static override readonly examples = [
     'wn audit --limit 10',
-    'wn audit --json --limit 0',
+    'wn audit --json',
     'wn audit budget.md --at 2026-11-20',
   ];
   static override readonly result =
@@ -59,7 +59,7 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
   static override readonly paged = true;
 
   protected async execute(): Promise<AuditResult> {
-    const { at, since, until, limit, after } = this.flags;
+    const { at, since, until } = this.flags;
     const author = this.flags.author && withSshKeyAsId(this.context, this.flags.author);
     const { path } = this.args;
     const repository = await this.repository();
@@ -70,7 +70,7 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
       const asked = hasPeriod ? await auditPeriod(this.context, replica, this.flags) : undefined;
       // A decision may be dated a little ahead of this machine's clock.
       const period = asked && (at ?? until) === undefined ? { ...asked, toMs: Infinity } : asked;
-      const options = { limit: limit ?? LIST_LIMIT_DEFAULT, after, period };
+      const options = { ...pageOptions(this.flags, this.context), period };
       return listAuditEvents(replica, options, holders);
     }
     await repository.flush();
@@ -78,8 +78,7 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
       ...(await auditPeriod(this.context, replica, this.flags)),
       path: repository.path(path),
       holders,
-      limit: limit ?? WRITERS_LIMIT,
-      after,
+      ...pageOptions(this.flags, this.context, WRITERS_LIMIT),
     });
   }
 

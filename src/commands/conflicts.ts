@@ -18,7 +18,7 @@ import { refreshConflictsFile } from '../app/trouble/conflictsFile.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { styleFor } from '../cli/output.js';
 import { renderConflictList, renderResolved } from '../cli/render/conflictList.js';
-import { pageFlags } from '../cli/render/pages.js';
+import { pageFlags, pageOptions } from '../cli/render/pages.js';
 import { countConflicts } from '../tree/conflicts/conflicts.js';
 import { listDisputes } from '../tree/conflicts/disputes.js';
 import { partlyIf, ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
@@ -105,7 +105,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
       description: 'Answer for the stale saves at PATH.',
     }),
     ...strongCommitFlags,
-    ...pageFlags,
+    ...pageFlags(),
   };
   static override readonly unlocksKeyFirst = false;
   static override readonly examples = [
@@ -131,7 +131,8 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const answered = forSaves && (await chooseForStaleSaves(request, forSaves));
     await refreshConflictsFile(repository);
     if (answered !== undefined) return partlyIfSkipped(answered);
-    return pageOfConflicts(request, flags, styleFor(context).isPlain && !context.json);
+    const paging = pageOptions(flags, context);
+    return pageOfConflicts(request, paging, styleFor(context).isPlain && !context.json);
   }
 
   private requirePath(flag: string): void {

@@ -7,7 +7,7 @@ import { deviceNameOrShortKey } from '../app/results/authorship.js';
 import { pageOf, type Page } from '../app/results/paging.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { compareValues, isList, type FieldValue } from '../tree/fields/field.js';
-import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
+import { pageFlags, pageOptions, renderNextPageHint } from '../cli/render/pages.js';
 import {
   deletedFiles,
   filterPastFiles,
@@ -61,7 +61,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
       description: 'List deleted files, newest first. wn restore PATH brings one back.',
     }),
     at: Flags.revision({ description: 'List the files as they were at this revision.' }),
-    ...pageFlags,
+    ...pageFlags(),
     fields: Flags.string({
       helpValue: 'F,…',
       description: 'Show only these fields; body adds the text.',
@@ -125,7 +125,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
   private pageOf<Item>(items: readonly Item[], keyOf: (item: Item) => Key): Page<Item> {
     const compare = (a: Key, b: Key): number => compareKeys(a, b, this.flags.reverse ? -1 : 1);
     const sorted = items.toSorted((a, b) => compare(keyOf(a), keyOf(b)));
-    return pageOf(sorted, keyOf, compare, isKey, this.flags);
+    return pageOf(sorted, keyOf, compare, isKey, pageOptions(this.flags, this.context));
   }
 
   protected render({ items, total, next }: ListResult, out: TextOutput): void {

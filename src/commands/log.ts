@@ -14,7 +14,6 @@ import { isTimeRevision } from '../app/results/revision.js';
 import { wasEverPath, type TimelineCommit } from '../app/results/timeline.js';
 import { loadLastSync } from '../app/sync/lastSync.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { cutListWarning, isCutUnseen } from '../cli/cutList.js';
 import {
   changeFlags,
   formatFlags,
@@ -28,7 +27,7 @@ import { commitPrinter, type CommitPrinter } from '../cli/render/commitFormat.js
 import { PatchGaps } from '../cli/render/gitPatch.js';
 import { drawGraphRows, type GraphRow } from '../cli/render/graph.js';
 import { logItemOf, logRows, type LogItem } from '../cli/render/logLine.js';
-import { LIST_LIMIT_DEFAULT, pageFlagsWith, renderNextPageHint } from '../cli/render/pages.js';
+import { LIST_LIMIT, pageFlags, pageOptions, renderNextPageHint } from '../cli/render/pages.js';
 import { streamText } from '../cli/streamText.js';
 import { showId } from '../core/model/ids.js';
 import { gitDatePrinter, type DatePrinter } from '../core/text/gitDate.js';
@@ -114,7 +113,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       description:
         'Only commits of this device: its name or a part of it, its did:key, or its SSH public key.',
     }),
-    ...pageFlagsWith(`${LIST_LIMIT_DEFAULT}; all with a range, --format or --reverse`),
+    ...pageFlags(`${LIST_LIMIT}, except with a range, --format or --reverse`),
     'max-count': Flags.integer({
       min: 0,
       helpValue: 'N',
@@ -183,8 +182,6 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     await streamText(context, replica, label, (out) => this.renderInSteps(replica, log, gaps, out));
     await options.oldMerges.save();
     await this.notices([...log.warnings(), ...gaps.warnings()]);
-    if (log.next !== null && isCutUnseen(this.argv, context))
-      await this.notice(cutListWarning(options.limit));
   }
 
   private get isSearch(): boolean {
@@ -219,7 +216,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       pick: this.changePicker(),
       needsChange: this.needsChange,
       authors: author && new Set(author.flatMap((name) => [...devicesOf(name)])),
-      limit: flags['max-count'] ?? flags.limit ?? (listsAll ? 0 : LIST_LIMIT_DEFAULT),
+      limit: flags['max-count'] ?? pageOptions(flags, context, listsAll ? 0 : LIST_LIMIT).limit,
       skip: flags.skip,
       isOldestFirst: reverse,
       hidesUnlisted: isForPeople && !flags.all && !flags.verbose && !graph,

@@ -1,6 +1,6 @@
 /** Lists the tasks that can start now. */
-import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { cutListWarning, isCutUnseen } from '../cli/cutList.js';
+import { Args, WnCommand, type TextOutput } from '../cli/command.js';
+import { pageFlags, pageOptions, SCREEN_LIMIT } from '../cli/render/pages.js';
 import { listTasks, type TaskSummary } from '../app/tasks/findTasks.js';
 import { wn } from '../core/hints/commandLine.js';
 
@@ -18,25 +18,16 @@ export default class Ready extends WnCommand<typeof Ready, ReadyResult> {
   static override readonly args = {
     folder: Args.string({ description: 'Only the tasks in this folder.' }),
   };
-  static override readonly flags = {
-    limit: Flags.integer({
-      default: 20,
-      min: 1,
-      helpValue: 'N',
-      description: 'Show at most this many.',
-    }),
-  };
+  static override readonly flags = { limit: pageFlags(SCREEN_LIMIT).limit };
   static override readonly examples = ['wn ready', 'wn ready bugs/ --limit 5'];
   static override readonly result = '{tasks: [{path, title, status, priority?}], total}';
 
   protected async execute(): Promise<ReadyResult> {
     const { folder } = this.args;
     const words = [...(folder === undefined ? [] : [folder.replace(/\/?$/, '/')]), 'ready'];
-    const options = { words, limit: this.flags.limit };
-    const result = await listTasks(this.context, await this.repository(), options, this.notice);
-    if (result.total > result.tasks.length && isCutUnseen(this.argv, this.context))
-      await this.notice(cutListWarning(result.tasks.length, result.total));
-    return result;
+    const { limit } = pageOptions(this.flags, this.context, SCREEN_LIMIT);
+    const options = { words, limit: limit || Infinity };
+    return listTasks(this.context, await this.repository(), options, this.notice);
   }
 
   protected render({ tasks, total }: ReadyResult, out: TextOutput): void {

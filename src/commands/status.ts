@@ -83,7 +83,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   };
   static override readonly flags = {
     all: Flags.boolean({
-      description: 'Give each device and each finding a line. A pipe always gets each device.',
+      description: 'Give each device and each finding a line, as in a pipe.',
     }),
     device: Flags.string({
       helpValue: 'TEXT',

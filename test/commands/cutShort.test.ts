@@ -1,23 +1,55 @@
+/** Only a terminal gets a list in pages by default. */
 import assert from 'node:assert/strict';
-import { memorySink } from '../cli/memory.js';
-import { isCutUnseen } from '../../src/cli/cutList.js';
-import { workspaceOfOne } from './machine.js';
+import { type Machine, workspaceOfOne } from './machine.js';
 
-describe('a list that stops at its default limit', () => {
-  it('warns on standard error, unless the user asked for a page or sees the end', async () => {
-    const tasks = Array.from({ length: 60 }, (_, n) => [`${n}.md`, '---\nstatus: todo\n---\n']);
-    const { desk, dispose } = await workspaceOfOne(Object.fromEntries(tasks));
-    try {
-      const warning = async (...argv: string[]): Promise<string> =>
-        (await desk.run(...argv)).notices;
-      assert.match(await warning('list'), /stops after 50 entries; for all, add --limit 0\n$/);
-      assert.match(await warning('ready'), /stops after 20 entries; for all, add --limit 60\n$/);
-      assert.equal((await desk.ok('list', '--limit', '0')).items.length, 60);
-      for (const flag of ['-n5', '--limit=0', '--json'])
-        assert.equal(await warning('list', flag), '');
-      assert.ok(!isCutUnseen([], desk.context({ stdout: memorySink({ isTty: true }) })));
-    } finally {
-      dispose();
+const COUNT = 55;
+
+describe('a list without --limit', () => {
+  let desk: Machine;
+  let dispose = (): void => undefined;
+
+  before(async () => {
+    ({ desk, dispose } = await workspaceOfOne({}));
+    for (let n = 0; n < COUNT; n++) {
+      desk.write(`entry${n}.md`, '---\nstatus: todo\n---\n');
+      await desk.ok('commit', '-m', `entry${n}`);
+    }
+  });
+  after(() => dispose());
+
+  const entriesIn = (text: string): number => new Set(text.match(/entry\d+/g)).size;
+
+  for (const [line, atTerminal] of [
+    ['list', 50],
+    ['list --at HEAD', 50],
+    ['ready', 20],
+    ['log', 50],
+    ['log --graph', 50],
+  ] as const) {
+    it(`is complete in a pipe and in JSON, and a page at a terminal: wn ${line}`, async () => {
+      const argv = line.split(' ');
+      const { text, notices } = await desk.run(...argv);
+      assert.deepEqual([entriesIn(text), notices], [COUNT, '']);
+      assert.equal(entriesIn(JSON.stringify(await desk.forScript(...argv))), COUNT);
+      assert.equal(entriesIn(await desk.onTerminal(...argv, '--json')), COUNT);
+      assert.equal(entriesIn(await desk.onTerminal(...argv)), atTerminal);
+      assert.equal(entriesIn(await desk.onTerminal(...argv, '-n', '0')), COUNT);
+      assert.equal(entriesIn(await desk.text(...argv, '--limit', '5')), 5);
+    });
+  }
+
+  it('has all the rest after a cursor', async () => {
+    const { next } = await desk.forScript('list', '--limit', '2');
+    const rest = await desk.forScript('list', '--after', next);
+    assert.deepEqual([rest.items.length, rest.next], [COUNT - 2, null]);
+  });
+
+  it('has every right in a pipe', async () => {
+    for (let n = 0; n < COUNT; n++) await desk.ok('invite', '--via', desk.folder);
+    for (const argv of [['cap', 'list'], ['audit'], ['audit', 'entry0.md']]) {
+      const { items, total, next } = await desk.ok(...argv);
+      assert.ok(total > COUNT, argv.join(' '));
+      assert.deepEqual([items.length, next], [total, null], argv.join(' '));
     }
   });
 });

@@ -72,11 +72,14 @@ describe('runners', function () {
       const stored = filesOf().reduce((sum, [, { bytes }]) => sum + bytes.length, 0);
       const packed = deflateRawSync(readFileSync(join(world.root, 'bundle'))).byteLength;
       assert(stored <= 2 * packed, `${stored} bytes for a history of ${packed}`);
-      const lines = async (...flags: string[]): Promise<string[]> =>
-        (await desk.text('device', 'list', ...flags)).trimEnd().split('\n');
-      const [, runners, ...more] = await lines();
-      assert.match(runners!, new RegExp(`ci and ${count - 1} more .* ticket ${cap}$`));
-      assert.deepEqual([more, (await lines('--all')).length], [[], count + 1]);
+      const atTerminal = { cwd: desk.folder, env: {}, terminal: { hasStdout: true, answers: [] } };
+      const screen = desk.startWith(atTerminal, ['device', 'list', '--verbose']);
+      await screen.wait();
+      assert.match(
+        screen.output,
+        new RegExp(`^.*\\n.*ci and ${count - 1} more .* ticket ${cap}\\n`),
+      );
+      assert.equal((await desk.text('device', 'list')).trimEnd().split('\n').length, count + 1);
     }));
 
   it('lose nothing if several merge at once, and requests fail or arrive late', () =>

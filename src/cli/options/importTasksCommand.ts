@@ -52,11 +52,10 @@ export abstract class ImportTasksCommand extends WnCommand<
   protected render(result: TaskImportResult, out: TextOutput): void {
     const { folder, added, updated, deleted, unchanged, refused, replaced } = result;
     out.line`${folder}/: ${added} added, ${updated} updated, ${deleted} deleted, ${unchanged} unchanged`;
-    for (const { where, why } of refused.slice(0, LINES_SHOWN))
-      out.line`  left out: ${where}: ${why}`;
-    if (refused.length > LINES_SHOWN) {
-      out.line`  and ${refused.length - LINES_SHOWN} more; --json lists all`;
-    }
+    const shown = out.style.isTerminal ? refused.slice(0, LINES_SHOWN) : refused;
+    for (const { where, why } of shown) out.line`  left out: ${where}: ${why}`;
+    if (shown.length < refused.length)
+      out.line`  and ${refused.length - shown.length} more; --json lists all`;
     for (const { path, why } of result.warnings ?? []) out.line`  ${path}: ${why}`;
     for (const { path, parts } of replaced) {
       out.line`  ${path}: replaced your change of ${parts.join(', ')}; to see it: ${wn('log', [workspacePath(path)])}`;

@@ -15,16 +15,17 @@ export function renderAdoptedFiles(shown: AdoptedFilesResult, out: TextOutput): 
   ] as const;
   for (const [count, what] of counts)
     if (count > 0 || !out.style.isPlain) out.prose`${countWithNoun(count, 'file')} ${what}`;
-  for (const { path, kept } of differ.slice(0, PATHS_SHOWN)) {
+  const linesMax = out.style.isTerminal ? PATHS_SHOWN : Infinity;
+  for (const { path, kept } of differ.slice(0, linesMax)) {
     out.prose`${out.style.yellow('!')} ${path} is theirs; yours is ${kept}`;
   }
-  if (differ.length > PATHS_SHOWN) out.line`… and ${differ.length - PATHS_SHOWN} more`;
-  for (const { path, now } of former.slice(0, PATHS_SHOWN)) {
+  if (differ.length > linesMax) out.line`… and ${differ.length - linesMax} more`;
+  for (const { path, now } of former.slice(0, linesMax)) {
     const what = now === null ? 'deleted' : `moved to ${now}`;
     out.prose`${out.style.yellow('!')} ${path} was ${what} in the workspace; delete yours, or your next commit adds it again`;
   }
-  if (former.length > PATHS_SHOWN) {
-    out.line`… and ${former.length - PATHS_SHOWN} more; ${wn('status')} lists them as added`;
+  if (former.length > linesMax) {
+    out.line`… and ${former.length - linesMax} more; ${wn('status')} lists them as added`;
   }
   if (newHere + merged.length + differ.length > 0) {
     out.line`nothing of yours was sent yet; look at ${wn('status')}, then: ${wn('sync', { commit: true })}`;

@@ -49,7 +49,7 @@ export function renderFindingLines(
 ): void {
   const shown = findings.filter(({ line }) => line !== null);
   for (const [kind, ofKind] of groupBy(shown, (each) => each.kind)) {
-    const limit = showsAll ? undefined : LIMITS[kind];
+    const limit = out.style.isTerminal && !showsAll ? LIMITS[kind] : undefined;
     const group =
       out.style.isPlain && !showsAll
         ? withEachCauseOnce(ofKind, out)

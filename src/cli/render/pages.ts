@@ -4,42 +4,33 @@ import type { TextOutput } from '../output.js';
 import type { Page, PageOptions } from '../../app/results/paging.js';
 import type { CommandContext } from '../context.js';
 
-export const LIST_LIMIT_DEFAULT = 50;
+export const LIST_LIMIT = 50;
+/** For a list that people search instead of reading it. With hint and prompt, it fits a small terminal. */
+export const SCREEN_LIMIT = 20;
 
-export const pageFlags = {
-  limit: Flags.integer({
-    char: 'n',
-    min: 0,
-    default: LIST_LIMIT_DEFAULT,
-    helpValue: 'N',
-    description: `Show at most N (${LIST_LIMIT_DEFAULT}); 0 shows all.`,
-  }),
-  after: Flags.string({
-    helpValue: 'CURSOR',
-    description: 'Continue after this cursor, which is next in the last answer.',
-  }),
-};
-
-/** With the hint and the prompt, this many lines fit the smallest usual terminal. */
-const SCREEN_LIMIT = 20;
-
-/** Like `pageFlags`, for a command that chooses its limit. `defaults` tells the user how. */
-export function pageFlagsWith(defaults: string) {
-  const description = `Show at most N (${defaults}); 0 shows all.`;
-  return { ...pageFlags, limit: Flags.integer({ char: 'n', min: 0, helpValue: 'N', description }) };
+/** `atTerminal` tells the user how many entries a terminal shows. */
+export function pageFlags(atTerminal: number | string = LIST_LIMIT) {
+  return {
+    limit: Flags.integer({
+      char: 'n',
+      min: 0,
+      helpValue: 'N',
+      description: `Show at most N; 0 shows all. Default: all, but in text at a terminal ${atTerminal}.`,
+    }),
+    after: Flags.string({
+      helpValue: 'CURSOR',
+      description: 'Continue after this cursor, which is next in the last answer.',
+    }),
+  };
 }
 
-/** For a list that people search instead of reading it. See `screenPage`. */
-export const screenPageFlags = pageFlagsWith(
-  `${LIST_LIMIT_DEFAULT}; at a terminal ${SCREEN_LIMIT}`,
-);
-
-export function screenPage(
-  { limit, after }: { readonly limit: number | undefined; readonly after: string | undefined },
+/** Only text at a terminal has a default limit, because a program would take a page for the whole list. */
+export function pageOptions(
+  { limit, after }: { readonly limit?: number | undefined; readonly after?: string | undefined },
   { json, stdout }: CommandContext,
+  atTerminal = LIST_LIMIT,
 ): PageOptions {
-  const isForTerminal = !json && stdout.isTty;
-  return { limit: limit ?? (isForTerminal ? SCREEN_LIMIT : LIST_LIMIT_DEFAULT), after };
+  return { limit: limit ?? (stdout.isTty && !json ? atTerminal : 0), after };
 }
 
 /** Adds the last line of a list's text if there is more. */

@@ -5,7 +5,12 @@ import { listCaps, type CapResult } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
-import { renderNextPageHint, screenPage, screenPageFlags } from '../../cli/render/pages.js';
+import {
+  pageFlags,
+  pageOptions,
+  renderNextPageHint,
+  SCREEN_LIMIT,
+} from '../../cli/render/pages.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 
@@ -22,18 +27,14 @@ export default class CapList extends WnCommand<typeof CapList, Page<CapResult>> 
       description: 'Only holders with this text in their name, or with this part of their id.',
     }),
   };
-  static override readonly flags = screenPageFlags;
-  static override readonly examples = [
-    'wn cap list',
-    'wn cap list ann',
-    'wn cap list --json --limit 0',
-  ];
+  static override readonly flags = pageFlags(SCREEN_LIMIT);
+  static override readonly examples = ['wn cap list', 'wn cap list ann', 'wn cap list --json'];
   static override readonly result =
     '{items: [{cap, device, deviceName, kind: device, ticket or recovery, act, path, fields?, from, expires, valid, why?, by, byName}], total, next}';
 
   protected async execute(): Promise<Page<CapResult>> {
     const { replica } = await this.repository();
-    return listCaps(replica, screenPage(this.flags, this.context), this.args.text);
+    return listCaps(replica, pageOptions(this.flags, this.context, SCREEN_LIMIT), this.args.text);
   }
 
   protected render(page: Page<CapResult>, out: TextOutput): void {

@@ -6,7 +6,12 @@ import { votingDevices } from '../../app/group/summary.js';
 import { listDevices, listDevicesByTicket, type DeviceResult } from '../../app/rights/devices.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
-import { renderNextPageHint, screenPage, screenPageFlags } from '../../cli/render/pages.js';
+import {
+  pageFlags,
+  pageOptions,
+  renderNextPageHint,
+  SCREEN_LIMIT,
+} from '../../cli/render/pages.js';
 import { anchorNamesOf } from '../../app/rights/anchorNames.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 import { wn } from '../../core/hints/commandLine.js';
@@ -22,8 +27,8 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
     'A new device appears once its first commit has arrived: run wn sync. Its version of wn ' +
     'appears once it has synced with this copy over a direct connection.\n\n' +
     'At a terminal, ids, versions and exact times need --verbose. ' +
-    'The runners of one ticket (wn join --as) share a line, and so do more than eight devices of ' +
-    'one ticket. The line ends with the ticket’s id for wn cap revoke. --json lists each device.';
+    'There, the runners of one ticket (wn join --as) share a line, and so do more than eight devices of ' +
+    'one ticket. The line ends with the ticket’s id for wn cap revoke. A pipe and --json list each device.';
   static override readonly args = {
     text: Args.string({
       description:
@@ -32,12 +37,12 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   };
   static override readonly flags = {
     all: Flags.boolean({ description: 'Give each runner a line of its own.' }),
-    ...screenPageFlags,
+    ...pageFlags(SCREEN_LIMIT),
   };
   static override readonly examples = [
     'wn device list',
     'wn device list ann',
-    'wn device list --json --limit 0',
+    'wn device list --json',
   ];
   static override readonly result =
     '{items: [{device, name, member?, self, right: {act, path, from, expires, valid, why?} or null, moreRights?, by, byName, lastWriteAt, ticket, runner, version?}], total, next}';
@@ -47,9 +52,11 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   protected async execute(): Promise<Page<DeviceResult>> {
     const { replica } = await this.repository();
     const { text } = this.args;
+    const { json, stdout } = this.context;
     this.#anchorNames = anchorNamesOf(replica);
-    const page = { ...screenPage(this.flags, this.context), voters: await votingDevices(replica) };
-    const isEach = this.flags.all || this.context.json || text !== undefined;
+    const paging = pageOptions(this.flags, this.context, SCREEN_LIMIT);
+    const page = { ...paging, voters: await votingDevices(replica) };
+    const isEach = this.flags.all || json || !stdout.isTty || text !== undefined;
     return isEach ? listDevices(replica, page, text) : listDevicesByTicket(replica, page);
   }
 

@@ -10,7 +10,7 @@ import {
 import { pageOf, type Page } from '../../app/results/paging.js';
 import { JOB_STATES } from '../../jobs/model/job.js';
 import { renderJobList } from '../../cli/render/jobList.js';
-import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
+import { pageFlags, pageOptions, renderNextPageHint } from '../../cli/render/pages.js';
 
 export default class JobList extends WnCommand<typeof JobList, Page<JobStatus>> {
   static override readonly summary = 'List jobs, newest first';
@@ -27,7 +27,7 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobStatus>> 
       helpValue: 'STATE',
       description: `Only jobs in this state: ${JOB_STATES.join(', ')}.`,
     })(),
-    ...pageFlags,
+    ...pageFlags(),
   };
   static override readonly examples = ['wn job list --state failed'];
   static override readonly result =
@@ -47,7 +47,8 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobStatus>> 
     const placeOf = (name: string): number => places.get(name) ?? -1;
     const compare = (a: string, b: string): number => placeOf(a) - placeOf(b);
     const isName = (value: unknown): value is string => typeof value === 'string';
-    const page = pageOf(jobs, ({ job }) => job, compare, isName, this.flags);
+    const paging = pageOptions(this.flags, this.context);
+    const page = pageOf(jobs, ({ job }) => job, compare, isName, paging);
     if (stdout.isTty && !json)
       this.#detailed = page.items.map((item) => ({
         ...item,

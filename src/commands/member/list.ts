@@ -8,7 +8,7 @@ import {
   renderOtherRights,
   renderUnusualRights,
 } from '../../cli/render/members.js';
-import { screenPage, screenPageFlags } from '../../cli/render/pages.js';
+import { pageFlags, pageOptions, SCREEN_LIMIT } from '../../cli/render/pages.js';
 import { anchorNamesOf } from '../../app/rights/anchorNames.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 import { ownMember } from '../../app/members/names.js';
@@ -33,7 +33,7 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
   };
   static override readonly flags = {
     removed: Flags.boolean({ description: 'Also list former members.' }),
-    ...screenPageFlags,
+    ...pageFlags(SCREEN_LIMIT),
   };
   static override readonly examples = [
     'wn member list',
@@ -49,7 +49,7 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
     const { replica } = await this.repository();
     this.#anchorNames = anchorNamesOf(replica);
     this.#isOwner = ownMember(replica)?.terms.role === 'owner';
-    const page = screenPage(this.flags, this.context);
+    const page = pageOptions(this.flags, this.context, SCREEN_LIMIT);
     return listMembers(replica, { ...page, text: this.args.text, withRemoved: this.flags.removed });
   }
 

@@ -3,7 +3,7 @@ import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { listQuarantine, type QuarantineItem } from '../../app/rights/quarantine.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
-import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
+import { pageFlags, pageOptions, renderNextPageHint } from '../../cli/render/pages.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { commitCells } from '../../cli/render/logLine.js';
 import { wn } from '../../core/hints/commandLine.js';
@@ -17,15 +17,15 @@ export default class QuarantineList extends WnCommand<typeof QuarantineList, Pag
     'When somebody revokes a device, its commits that hadn’t reached the revoking device are void ' +
     'everywhere. Some of them may be honest work. This command lists them, newest first. Look at ' +
     'one with wn show COMMIT, and bring it back with wn quarantine adopt.';
-  static override readonly flags = pageFlags;
-  static override readonly examples = ['wn quarantine list', 'wn quarantine list --json --limit 0'];
+  static override readonly flags = pageFlags();
+  static override readonly examples = ['wn quarantine list', 'wn quarantine list --json'];
   static override readonly result =
     '{items: [{commit, time, by, byName, msg, paths}], total, next}';
   static override readonly paged = true;
 
   protected async execute(): Promise<Page<QuarantineItem>> {
     const repository = await this.flushedRepository();
-    return listQuarantine(repository.replica, this.flags);
+    return listQuarantine(repository.replica, pageOptions(this.flags, this.context));
   }
 
   protected render(page: Page<QuarantineItem>, out: TextOutput): void {
