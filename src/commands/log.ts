@@ -47,6 +47,9 @@ interface LogResult extends Page<LogItem> {
 
 type LogScope = Pick<CommitLogOptions, 'path' | 'since' | 'until' | 'after'>;
 
+/** A longer list is printed in several tables, so that `wn log | head` needn't read the whole history. */
+const TABLE_ROWS_MAX = 1_000;
+
 export default class Log extends HistoryCommand<typeof Log, LogResult> {
   static override readonly summary = 'List commits, with their changes (-p) or by text (-S)';
   static override readonly description =
@@ -168,9 +171,10 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     // Here 0 means none, as in Git.
     if (flags['max-count'] === 0)
       return context.json ? { items: [], next: null, total: 0 } : undefined;
-    const streams = (isSlow || this.#printer !== null) && !flags.graph;
-    if (!streams || context.json || context.inBatch) {
-      const log = new CommitLog(replica, options);
+    const log = new CommitLog(replica, options);
+    const isOneByOne = isSlow || this.#printer !== null;
+    const isMany = options.limit === 0 && log.total > TABLE_ROWS_MAX;
+    if (!(isOneByOne || isMany) || flags.graph || context.json || context.inBatch) {
       const page = await replica.progress.interruptible(() => this.page(replica, log));
       await options.oldMerges.save();
       await this.notices(log.warnings());
@@ -178,8 +182,12 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     }
     // A pager would hide the progress of a search, and take its Ctrl-C.
     const label = isSearch ? 'searching' : null;
-    const [log, gaps] = [new CommitLog(replica, options), new PatchGaps(view)];
-    await streamText(context, replica, label, (out) => this.renderInSteps(replica, log, gaps, out));
+    const gaps = new PatchGaps(view);
+    await streamText(context, replica, label, (out) =>
+      isOneByOne
+        ? this.renderInSteps(replica, log, gaps, out)
+        : this.renderInTables(replica, log, out),
+    );
     await options.oldMerges.save();
     await this.notices([...log.warnings(), ...gaps.warnings()]);
   }
@@ -329,6 +337,24 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       }
       yield;
     }
+    this.renderEndOfStream(log, isEmpty, out);
+  }
+
+  private *renderInTables(replica: Replica, log: CommitLog, out: TextOutput): Generator<void> {
+    let items: LogItem[] = [];
+    for (const entry of log.entries()) {
+      if (entry !== null && items.length === TABLE_ROWS_MAX) {
+        out.table(logRows(items, out.style, this.#showTime));
+        items = [];
+      }
+      if (entry !== null) items.push(logItemOf(replica, entry, out.style, true));
+      yield;
+    }
+    out.table(logRows(items, out.style, this.#showTime));
+    this.renderEndOfStream(log, items.length === 0, out);
+  }
+
+  private renderEndOfStream(log: CommitLog, isEmpty: boolean, out: TextOutput): void {
     this.#hidden = log.hidden;
     if (!this.hasRemarks) return;
     if (isEmpty) out.line('no commits');

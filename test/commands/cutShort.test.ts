@@ -1,5 +1,9 @@
 /** Only a terminal gets a list in pages by default. */
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { runBatch } from '../../src/cli/batch.js';
+import { prepareCommand } from '../../src/cli/run.js';
+import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { type Machine, workspaceOfOne } from './machine.js';
 
 const COUNT = 55;
@@ -51,5 +55,15 @@ describe('a list without --limit', () => {
       assert.ok(total > COUNT, argv.join(' '));
       assert.deepEqual([items.length, next], [total, null], argv.join(' '));
     }
+  });
+
+  it('prints a history of several tables whole and in order', async () => {
+    const all = Array.from({ length: 1_010 }, (_, n) => `step${n}`);
+    const lines = all.map((message) => `set entry0.md step=${message} -m ${message}\n`);
+    const context = desk.context();
+    assert.equal(await runBatch(context, Readable.from([Buffer.from(lines.join(''))])), 0);
+    await (await prepareCommand(['log'], context)).command.run();
+    await closeRepositorySession(context);
+    assert.deepEqual(context.stdout.text.match(/step\d+$/gm), all.reverse());
   });
 });

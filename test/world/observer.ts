@@ -108,7 +108,8 @@ export class CopyObserver {
   }
 
   async #items(name: string): Promise<Json[]> {
-    const { command } = await prepareCommand([name, '--limit', '0'], this.context);
+    // Without a limit, wn log would print a long history instead of returning it.
+    const { command } = await prepareCommand([name, '--limit', '1000000'], this.context);
     return ((await command.run()).result as Json).items;
   }
 }
