@@ -11,9 +11,9 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
   static override readonly summary = 'Check the copy for damage';
   static override readonly purpose = 'care';
   static override readonly description =
-    'Reads every record, checks the hash chain of each log, and looks for file contents that are ' +
-    'missing or cut short. With --full, it also checks all signatures, rights and file contents, ' +
-    'and reports the contents that this copy leaves to its remotes. ' +
+    'Reads every record and all stored file contents, and compares them with their hashes. It ' +
+    'reports the contents that this copy leaves to its remotes. With --full, it also checks all ' +
+    'signatures and rights. ' +
     'If it finds damage, it names the file, the offset and the remedy, and exits with 16. A commit ' +
     'that is stored without its content counts as damage.\n\n' +
     'The next wn sync fetches damaged data again by itself. With --repair, wn does that at once, ' +
@@ -23,7 +23,7 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
     'first lost commit. Your files stay, and what the history now lacks shows as uncommitted. ' +
     'It also pushes to each storage, and deletes the files there that are known to be damaged.';
   static override readonly flags = {
-    full: Flags.boolean({ description: 'Also check signatures, rights and file contents.' }),
+    full: Flags.boolean({ description: 'Also check signatures and rights.' }),
     repair: Flags.boolean({ description: 'Fetch damaged data from the remotes.' }),
     'accept-loss': Flags.boolean({
       description: 'Give up damaged data that no remote has.',

@@ -38,7 +38,7 @@ describe('packs', () => {
     const [pack = ''] = await ann.ports.storage.list(PACKS_FOLDER);
     const bytes = ann.disk.bytes(pack)?.byteLength ?? 0;
     ann.disk.flipBit(pack, 8 * (bytes - 1));
-    const { problems } = await fsck(ann.replica, { full: true });
+    const { problems } = await fsck(ann.replica, { full: false });
     assert.deepEqual(
       problems.map(({ file }) => file),
       [pack],

@@ -72,7 +72,7 @@ export interface RepositoryCheckResult extends RepairResult {
   readonly losses?: readonly UserText[];
   /** The number of chunks that haven't arrived yet. That is no damage. Absent if there are none. */
   readonly missing?: number;
-  /** The contents that a full check couldn't read, because this copy leaves them to its remotes. */
+  /** The contents that the check couldn't read, because this copy leaves them to its remotes. */
   readonly lacks?: string;
   /** Files in the repository's data that this version doesn't know. That is no damage either. */
   readonly unknown?: readonly string[];
@@ -232,8 +232,7 @@ async function check(
     if (full && result.ok) await noteAllChecked(replica.ports).catch(rethrowIfBug);
     const frontier = result.frontier.map(showId);
     const missing = replica.wanted.list(Infinity).length;
-    const lacks =
-      full && result.ok ? await contentsNotHereText(replica).catch(nullOn('damage')) : null;
+    const lacks = result.ok ? await contentsNotHereText(replica).catch(nullOn('damage')) : null;
     const unknown = (await replica.ports.storage.list('')).filter((file) => !rowOfDataFile(file));
     const losses = lossFindings(replica).map(adviceText);
     // Records the ledger's damage as `wn doctor` does, so that `wn status` finds it, too.

@@ -35,7 +35,7 @@ export interface FsckResult {
 }
 
 export interface FsckOptions {
-  /** Also checks every signature, all authority and every chunk. */
+  /** Also checks every signature and all authority. */
   readonly full: boolean;
   readonly lockTimeoutMs?: number;
   /** Checks the files of other layers. `isWhole` is false if logs or chunks have problems. */
@@ -43,8 +43,8 @@ export interface FsckOptions {
 }
 
 /**
- * Checks every record and the chain of every log. Changes no data, but names what it finds as
- * suspects for the next sync.
+ * Checks every record, the chain of every log, and every chunk. Changes no data, but names what it
+ * finds as suspects for the next sync.
  *
  * The first pass takes no lock, so that a long check stops no writer. But a writer can make sound
  * files look damaged. So a problem only counts if a second pass finds it under the lock, and that
@@ -97,7 +97,7 @@ async function findProblems(
   sound: Set<Path>,
 ): Promise<Pass> {
   const { logs, commits, problems: inLogs } = await checkIndexedLogs(replica, full, sound);
-  const inData = [...inLogs, ...(await checkChunkFiles(replica, full, sound))];
+  const inData = [...inLogs, ...(await checkChunkFiles(replica, sound))];
   // Finding the chunks that commits refer to needs readable logs.
   if (inData.length === 0) inData.push(...(await lostChunks(replica)));
   for (const { dev, epoch } of replica.knownDamage.state.cutLogs) {
@@ -244,7 +244,6 @@ function whyCommitInvalid(replica: Replica, commit: Commit): string | null {
 }
 
 const CHUNK_GONE = 'a chunk of a committed file is gone';
-const CHUNK_REMEDY = wn('fsck', { full: true, repair: true });
 
 /** Finds chunks whose files are gone. No sync asks for them, because they had arrived. */
 async function lostChunks(replica: Replica): Promise<readonly LogProblem[]> {
@@ -263,12 +262,7 @@ async function lostChunks(replica: Replica): Promise<readonly LogProblem[]> {
   }));
 }
 
-/** Without `full`, reads only the table and the length of each pack. */
-async function checkChunkFiles(
-  replica: Replica,
-  full: boolean,
-  sound: Set<Path>,
-): Promise<readonly LogProblem[]> {
+async function checkChunkFiles(replica: Replica, sound: Set<Path>): Promise<readonly LogProblem[]> {
   const problems: LogProblem[] = [];
   const { storage } = replica.ports;
   const indexed = indexedChunkFiles(replica.tables);
@@ -278,9 +272,9 @@ async function checkChunkFiles(
     await replica.progress.step('checking chunks', at, files.length);
     const size = await storage.size(file);
     sound.add(file);
-    const report = (offset: number, what: string, remedy = REPAIR_REMEDY): void => {
+    const report = (offset: number, what: string): void => {
       sound.delete(file);
-      problems.push({ file, offset, what, remedy });
+      problems.push({ file, offset, what, remedy: REPAIR_REMEDY });
     };
     if (size === null) {
       if (indexed.has(file)) report(0, isPack(file) ? 'a pack is gone' : CHUNK_GONE);
@@ -289,11 +283,11 @@ async function checkChunkFiles(
     const last = isPack(file) ? readPackTable(storage, file)?.at(-1) : { offset: 0, length: 0 };
     if (last === undefined) report(0, 'a pack whose list of chunks is damaged');
     else if (size < last.offset + last.length) report(size, 'a pack that is cut short');
-    else if (full || !isPack(file)) {
+    else {
       const { badOffset } = checkChunkFile(storage, file);
       if (badOffset === null) continue;
       if (!isPack(file)) report(0, 'a chunk that does not match its hash');
-      else report(badOffset, 'a pack with a chunk that does not match its hash', CHUNK_REMEDY);
+      else report(badOffset, 'a pack with a chunk that does not match its hash');
     }
   }
   return problems;
