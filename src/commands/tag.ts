@@ -58,9 +58,9 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'A tag is a signed name for exactly the files that this copy shows, merged work included. It ' +
     'syncs, means the same files on every copy, and works wherever a revision does. Without a ' +
     'name, wn lists the tags.\n\n' +
-    'wn refuses to tag while there are uncommitted changes or open conflicts. It names the files that ' +
-    'commits leave out, except ignored ones, and asks at a terminal. To tag the committed files as ' +
-    'they are, give @ as the revision.\n\n' +
+    'wn refuses to tag while there are uncommitted changes or open conflicts. If commits leave out ' +
+    'files that aren’t ignored, it asks at a terminal, and refuses in a script. To tag the committed ' +
+    'files as they are, give @ as the revision.\n\n' +
     'With --force, wn moves a tag. To roll back, name the state by its id, which --show lists. ' +
     'NAME@{1} is the tag’s previous place, so a second move to it takes the first one back.\n\n' +
     'Before a move to the place of a tag, wn pulls from the remotes, and names those that don’t answer.\n\n' +

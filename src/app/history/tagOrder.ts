@@ -5,6 +5,7 @@
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { isTagName } from '../../core/text/tagName.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
@@ -24,7 +25,7 @@ import {
   type MovedTag,
   type TagRequest,
 } from './moveTag.js';
-import { shownState } from './tagStates.js';
+import { nothingTaggedError, shownState } from './tagStates.js';
 import { fetchingAllReports } from '../remotes/sessionReports.js';
 
 /** A move with its revisions as the user has typed them. */
@@ -82,17 +83,22 @@ function hasEverNamed(replica: Replica, name: string, { id }: TagState): boolean
 
 const LEFT_OUT_SHOWN_MAX = 10;
 
-/** Names the files that the tag will lack, also in a quiet job. Throws `interrupted` after a no. */
+/** Asks about the files that the tag would lack. Throws `interrupted` after a no, and `conflict` in a script. */
 async function confirmLeftOut(
   context: Context,
   repository: Repository,
-  request: TagRequest,
+  request: TagRequest & Pick<TagOrder, 'expect'>,
   leftOut: readonly SkippedPath[],
 ): Promise<void> {
   const { replica } = repository;
   const [last] = movesOfTag(replica, request.name);
   // A move that fails anyway is worth no question.
   if (!needsGroup(request, last)) checkMove(replica, request, last);
+  if (!context.interactive) {
+    const paths = firstFew(leftOut.map(({ path }) => path));
+    const next = say`see ${wn('status', { all: true })}`;
+    throw nothingTaggedError(request, `commits leave out ${paths}`, next);
+  }
 
   const lines = leftOut.slice(0, LEFT_OUT_SHOWN_MAX).map((each) => {
     const changes = replica.view.entry(each.path) === null ? '' : 'your changes of ';
@@ -104,7 +110,6 @@ async function confirmLeftOut(
       say`the same for ${countWithNoun(more, 'more path')}; to list all: ${wn('status', { all: true })}`,
     );
   for (const line of lines) await warnEvenIfQuiet(context, line);
-  if (!context.interactive) return;
   if (await context.prompter.confirm(context, { text: 'Tag anyway', flag: '@' })) return;
   throw new WnError('interrupted', 'nothing was tagged');
 }

@@ -62,6 +62,14 @@ export function openConflictsHint(command: UserText): UserText {
   return say`in a copy, see ${elsewhere(wn('conflicts'))}, or tag the files as they are with ${command}`;
 }
 
+/** Refuses a tag because the files on disk aren't the committed ones. */
+export function nothingTaggedError(order: TagFlags, message: string, next: UserText): WnError {
+  return new WnError('conflict', message, {
+    safe: 'nothing was tagged',
+    hint: say`${next}, or tag the committed files as they are with ${commandForCommittedFiles(order)}`,
+  });
+}
+
 export interface StateOnDisk {
   readonly state: TagState;
   /** What is on disk, but not in the state. Absent if there is nothing. */
@@ -75,10 +83,7 @@ export interface StateOnDisk {
 export function shownState(repository: Repository, order: TagFlags): Promise<StateOnDisk> {
   const { own, replica } = repository;
   const refuse = (message: string, next: UserText): never => {
-    throw new WnError('conflict', message, {
-      safe: 'nothing was tagged',
-      hint: say`${next}, or tag the committed files as they are with ${commandForCommittedFiles(order)}`,
-    });
+    throw nothingTaggedError(order, message, next);
   };
   // Under the lock, so that nothing arrives between the checks and the description.
   return own.transact(async (treeState, written) => {
