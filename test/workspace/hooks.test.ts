@@ -86,6 +86,52 @@ describe('hooks', function () {
       );
     });
 
+    it('judges the result of each command that the group decides, and a refusal leaves no trace', async () => {
+      const check = `${RECORD}; ${NO_BROKEN}; test -e a.conf && test ! -e sub/dir/bad.md`;
+      await desk.ok('config', 'hooks.check', check);
+      const { viewHash } = await desk.ok('fsck');
+      for (const line of [
+        `set ${TASK} status=broken --strong`,
+        'new sub/dir/bad.md --strong',
+        'rm a.conf --strong',
+      ])
+        assert.equal((await desk.run(...line.split(' '))).failure?.code, 'check_failed', line);
+      assert.deepEqual(runs(), [`${TASK}|`, 'sub/dir/bad.md|', 'a.conf|']);
+      assert.equal((await desk.ok('fsck', '--full')).viewHash, viewHash);
+      await desk.ok('set', TASK, 'status=doing', '--strong');
+      // The field is the group's now.
+      const broken = ['set', TASK, 'status=broken', '--strong'];
+      assert.equal((await desk.run(...broken)).failure?.code, 'check_failed');
+      assert.match(desk.read(TASK), /status: doing/);
+      desk.env['WN_SKIP_CHECK'] = '1';
+      await desk.ok(...broken);
+      assert.match(desk.read(TASK), /status: broken/);
+    });
+
+    it('judges a field that wn.yaml declares as strong, with the number that it would get', async () => {
+      await commitAtDesk({
+        'wn.yaml':
+          'types:\n  task: { match: tasks/task-*.md, fields: { build: { type: number, strong: true } } }\n',
+      });
+      await desk.ok('config', 'hooks.check', `! grep -q 'build: 2' ${TASK}`);
+      assert.deepEqual((await desk.ok('set', TASK, 'build++')).values, { build: 1 });
+      assert.equal((await desk.run('set', TASK, 'build++')).failure?.code, 'check_failed');
+      assert.match(desk.read(TASK), /build: 1/);
+    });
+
+    it('judges a change under a claim once, with the parts for the group and for a commit', async () => {
+      const both = `grep -q 'status: done' ${TASK} && grep -q tested ${TASK}`;
+      await desk.ok('config', 'hooks.check', `${RECORD}; ${both}`);
+      const token = String((await desk.ok('claim', TASK)).token);
+      const set = (...fields: string[]) => desk.run('set', TASK, ...fields, '--token', token);
+      assert.equal((await set('status=done')).failure?.code, 'check_failed');
+      assert.equal((await set('status=doing', 'tags+=tested')).failure?.code, 'check_failed');
+      assert.equal(desk.read(TASK), FILES[TASK]);
+      assert.equal((await set('status=done', 'tags+=tested')).exit, 0);
+      assert.match(desk.read(TASK), /status: done[^]*tested/);
+      assert.equal(runs().length, 3);
+    });
+
     it('lets wn restore drop a refused edit, which stays saved', async () => {
       await desk.ok('config', 'hooks.check', NO_BROKEN);
       desk.write('a.conf', 'broken\n');

@@ -144,7 +144,8 @@ async function makeLockFile(group: ConsensusClient, timeoutMs: number): Promise<
   const { replica, work } = group.repository;
   if (replica.view.entry(LOCK_FILE) !== null) return;
   const file = { path: LOCK_FILE, folder: false, type: null, assignments: [], body: LOCK_TEXT };
-  const committer = new StrongCommitter(group, { expect: [], token: undefined, timeoutMs });
+  const options = { expect: [], token: undefined, timeoutMs, skipsCheck: true };
+  const committer = new StrongCommitter(group, options);
   try {
     await createWorknode(work, { ...file, message: null }, committer);
   } catch (error) {

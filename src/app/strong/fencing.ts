@@ -18,6 +18,7 @@ import { shownFieldAt } from '../../crdt/registry.js';
 import { Draft, type OpSink } from '../../repo/draft.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
+import { checkStrongChange } from '../../tree/commit/hookPoints.js';
 import { keyOfField, StrongDraft, type FieldOfNode } from '../../tree/commit/strongDraft.js';
 import type { CommitOutcome, CommitOptions, StrongCommitInfo } from '../../tree/commit/workCopy.js';
 import { mergesByLatestDate } from '../../tree/fields/latestDate.js';
@@ -84,14 +85,20 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
         return { ...(await work.change(message, fill)), ...(split && { strong }) };
       }
       const { draft, writes, ops, guarded } = split;
+      const addOps = (sink: OpSink): void => {
+        // They were checked when they were planned.
+        sink.takesSecrets = true;
+        for (const op of ops) sink.add(op);
+      };
+      // The hook judges the whole change, not the state between its two parts.
+      await checkStrongChange(work, {
+        nonce: draft.nonce,
+        writes,
+        edits: [addOps, ...draft.later],
+      });
       if (ops.length > 0) {
         await this.check(guarded);
-        const committed = await work.change(message, (sink) => {
-          // They were checked when they were planned.
-          sink.takesSecrets = true;
-          for (const op of ops) sink.add(op);
-        });
-        first = { committed, writes };
+        first = { committed: await work.change(message, addOps, { skipsCheck: true }), writes };
       }
       const reported = relativeFieldNames(draft, writes);
       const strong = await this.write(guarded, { message, reported }, first !== null);

@@ -28,6 +28,7 @@ import type { Replica } from '../../repo/replica.js';
 import { filesBoundBy } from '../../tree/commit/boundFiles.js';
 import { claimedByOthers, newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
+import { checkStrongChange } from '../../tree/commit/hookPoints.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import {
   type CommitOutcome,
@@ -72,6 +73,8 @@ export interface StrongCommitOptions extends CommitConditions {
   readonly timeoutMs: number;
   /** For a caller that must recognise its request in the ledger. Default: a random one. */
   readonly nonce?: Uint8Array | undefined;
+  /** True for a `change` that writes wn's own records, which `hooks.check` doesn't judge. */
+  readonly skipsCheck?: boolean;
 }
 
 export const NOTHING_COMMITTED = { commit: null, ops: 0, refused: [], materialised: null } as const;
@@ -255,11 +258,14 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
 
   private async put(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
     await this.prepare(message);
+    const { own } = this.group.repository;
     const draft = this.newDraft();
-    const plan = await this.group.write(async () => ({
-      refused: await this.group.repository.own.plan(draft, fill),
-      ...this.guard(draft, NO_SAVES),
-    }));
+    const plan = await this.group.write(async () => {
+      const planned = { refused: await own.plan(draft, fill), ...this.guard(draft, NO_SAVES) };
+      const { nonce, writes, later: edits } = draft;
+      if (this.options.skipsCheck !== true) await checkStrongChange(own, { nonce, writes, edits });
+      return planned;
+    });
     return this.send(message, draft, plan);
   }
 

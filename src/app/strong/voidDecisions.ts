@@ -21,6 +21,7 @@ import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { asValue } from '../../crdt/value.js';
 import type { Replica } from '../../repo/replica.js';
+import { checkStrongChange } from '../../tree/commit/hookPoints.js';
 import { keyOfField, StrongDraft } from '../../tree/commit/strongDraft.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
@@ -257,6 +258,7 @@ export async function recommitVoidDecision(
     if (draft.size + edits.length === 0) throw cannotRecommit(id, ONLY_DRAWS, NOTHING_TO_REPEAT);
     return guardWrites(replica, draft, [...draft.writes, ...releases]);
   });
+  await group.write(() => checkStrongChange(own, { nonce: draft.nonce, writes: draft.writes }));
   const under = edits.length === 0 ? [] : await applyPastChanges(own, edits);
   const stored = { purpose: 'commit', message: null } as const;
   const sent = { ...guarded, nonce: draft.nonce, about: id, stored };

@@ -341,7 +341,7 @@ async function submitByGroup(
   const { timeoutMs } = submission;
   const group = new ConsensusClient(context, repository);
   const token = tokenFromFlagOrEnv(context, repository, undefined);
-  const committer = new StrongCommitter(group, { expect: [], token, timeoutMs });
+  const committer = new StrongCommitter(group, { expect: [], token, timeoutMs, skipsCheck: true });
   for (let tries = 1; ; tries++) {
     await group.refresh(timeoutMs);
     try {

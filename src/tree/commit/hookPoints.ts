@@ -1,12 +1,18 @@
 /** The points at which a working copy calls the hooks of its user. All are under the writer lock. */
 import { orNull, WnError, safeAndNext } from '../../core/errors.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
+import { hlcFromMs } from '../../core/model/hlc.js';
+import { nodeId } from '../../core/model/ids.js';
+import type { StrongEffect, StrongWrite } from '../../core/model/strong.js';
 import type { WorkDir } from '../../core/ports.js';
+import type { OpSink } from '../../repo/draft.js';
+import type { Replica } from '../../repo/replica.js';
 import { type SkippedPath, isAtOrBelow } from '../paths/names.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { MaterialiseResult } from '../write/materialise.js';
 import type { WritePlanInput } from '../write/plan.js';
+import type { WorkCopy } from './workCopy.js';
 
 export interface WorkCopyHooks {
   /** True if commits must pass a check. */
@@ -69,6 +75,57 @@ export async function checkScan(
   }
   const newFiles = added.filter(isTaken).map(({ path }) => path);
   await hooks.noteNewFiles(dir, newFiles);
+}
+
+/** A command's change that goes to the group. */
+export interface StrongChangeToCheck {
+  /** The request's nonce and writes, from which the ids of new worknodes derive. */
+  readonly nonce: Uint8Array;
+  readonly writes: readonly StrongWrite[];
+  /** Edits of the same change that go into ordinary commits. */
+  readonly edits?: readonly ((draft: OpSink) => void)[];
+}
+
+/**
+ * Checks the files as they will be if the group accepts the writes. Call it before the request goes
+ * out, because nobody can take a decision back. Takes the lock. Throws `check_failed`.
+ */
+export async function checkStrongChange(
+  work: WorkCopy,
+  change: StrongChangeToCheck,
+): Promise<void> {
+  const { hooks, replica } = work;
+  if (hooks?.checks !== true) return;
+  await work.transact(async (state) => {
+    await replica.author.ownLog();
+    // `abandon` must drop only the trial.
+    await replica.flush(null);
+    try {
+      applyOnTrial(replica, change);
+      await hooks.checkView(state);
+    } finally {
+      replica.abandon();
+    }
+  });
+}
+
+/** Changes the view in memory only. */
+function applyOnTrial(replica: Replica, { nonce, writes, edits = [] }: StrongChangeToCheck): void {
+  const { author, device, fold, strong } = replica;
+  const effects = writes.map((write, at): StrongEffect => {
+    if (write.action === 'set') return { ...write, effect: 'set' };
+    if (write.action === 'release') return { ...write, effect: 'released' };
+    if (write.action === 'delete') return { ...write, effect: 'deleted' };
+    return { ...write, effect: 'created', node: nodeId(device, nonce, at, write.parent) };
+  });
+  const timeMs = replica.ports.clock.wallMs();
+  const entry = { index: strong.index + 1, request: '', author: device, timeMs };
+  fold.applyStrong([{ ...entry, hlc: hlcFromMs(timeMs), effects }]);
+  for (const fill of edits) {
+    const draft = author.draftInLog(null);
+    fill(draft);
+    if (!draft.isEmpty) author.commit(draft);
+  }
 }
 
 /**
