@@ -248,6 +248,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       umask: 'the umask under which people work in this copy, in three octal digits',
       'arrivals last-sync waiting': 'when commits arrived, and since when some wait for an entry',
       'git-head': 'in a Git work tree: Git’s `HEAD` at the last full commit',
+      'strong/settled/': 'when a sync settled a request in `strong/pending/`',
       'strong/deadlines claim-queue worktree-claims/ skipped-tasks skipped-jobs':
         'notes on claims, tasks and jobs',
       'unfinished-join void-reminder recovery-key-path schedule.begun': 'notes of single commands',

@@ -50,6 +50,20 @@ export function pendingRequestPath(id: string): string {
   return `${PENDING_REQUESTS_FOLDER}/${id}`;
 }
 
+/**
+ * Has a file for each stored request that a sync has settled, with the time of that sync. The request
+ * itself stays for a while, because the script that made it may still ask `wn commit --resume`.
+ */
+export const SETTLED_REQUESTS_FOLDER = 'strong/settled';
+
+export function settledRequestPath(id: string): string {
+  return `${SETTLED_REQUESTS_FOLDER}/${id}`;
+}
+
+export function isSettledBySync(storage: Storage, { signed }: PendingRequest): boolean {
+  return storage.readSync(settledRequestPath(requestId(signed.bytes))) !== null;
+}
+
 export type StrongCommitMessage = Pick<PendingRequest, 'message' | 'overrules'>;
 
 /** Whether an ordinary commit must follow the group's decision. */
@@ -135,7 +149,10 @@ async function earlierOutcome(
 }
 
 /** True if the request was for a group that was lost, and the recovered ledger lacks it. */
-async function wasForLostGroup(group: ConsensusClient, signed: SignedRequest): Promise<boolean> {
+export async function wasForLostGroup(
+  group: ConsensusClient,
+  signed: SignedRequest,
+): Promise<boolean> {
   const ledger = await group.ledger();
   const { id, request } = parseSignedRequest(signed);
   return request?.group !== ledger.state.group.id && ledger.find(id) === null;
@@ -144,8 +161,13 @@ async function wasForLostGroup(group: ConsensusClient, signed: SignedRequest): P
 /** Error codes with which a member says that the group can no longer accept the request. */
 const FINAL_REFUSALS: ReadonlySet<string> = new Set(['denied', 'clock', 'conflict']);
 
-/** Oldest first. */
+/** The requests that still wait for an answer, oldest first. */
 export async function pendingRequests(storage: Storage): Promise<readonly PendingRequest[]> {
+  return (await storedRequests(storage)).filter((one) => !isSettledBySync(storage, one));
+}
+
+/** Like `pendingRequests`, with those that a sync has settled. */
+export async function storedRequests(storage: Storage): Promise<readonly PendingRequest[]> {
   const pending: PendingRequest[] = [];
   for (const path of await storage.list(PENDING_REQUESTS_FOLDER)) {
     const bytes = await storage.read(path);

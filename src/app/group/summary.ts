@@ -4,6 +4,7 @@ import { membersOf } from '../../consensus/strong/configuration.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { hasRightToVote, membersWithoutVoteRight } from './membership.js';
+import { pendingRequests } from './pendingRequests.js';
 import { openLedger } from '../workspace/ledger.js';
 
 export interface GroupSummary {
@@ -20,7 +21,9 @@ export interface GroupSummary {
 
 /** The number of requests that may still be accepted. */
 export async function countPendingRequests({ ports }: Replica): Promise<number> {
-  return (await ports.storage.list(PENDING_REQUESTS_FOLDER)).length;
+  // Most copies have none. For them, the code that reads requests isn't even loaded.
+  if ((await ports.storage.list(PENDING_REQUESTS_FOLDER)).length === 0) return 0;
+  return (await pendingRequests(ports.storage)).length;
 }
 
 /** The devices in the group that have the right to vote. Empty without a strong log. */

@@ -3,7 +3,7 @@ import { EXIT, rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
-import { decodeRequest } from '../../consensus/strong/request.js';
+import { decodeRequest, requestId } from '../../consensus/strong/request.js';
 import {
   jsonDocumentOf,
   endingOf,
@@ -21,9 +21,12 @@ import { endPendingCommit } from './whilePending.js';
 import { failedExpectationText, withValueOfFailedField } from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
 import {
-  pendingRequests,
+  isSettledBySync,
+  pendingRequestPath,
   requestCreatedAtMs,
   storeAndSettleRequest,
+  storedRequests,
+  wasForLostGroup,
   type PendingRequest,
 } from '../group/pendingRequests.js';
 import { effectsOrThrow } from '../group/requests/refusals.js';
@@ -50,7 +53,7 @@ export async function resumePendingRequests(
   group: ConsensusClient,
   timeoutMs: number,
 ): Promise<RequestResult | ResultWithExitCode<CommitCommandResult> | ResumeResult> {
-  const all = await pendingRequests(group.repository.replica.ports.storage);
+  const all = await storedRequests(group.repository.replica.ports.storage);
   const [only] = all;
   if (only === undefined) return commitCommandResult(NOTHING_COMMITTED);
   if (all.length === 1) return settleOne(group, only, timeoutMs);
@@ -107,12 +110,30 @@ async function settleOne(
   });
 }
 
+/** If it went out again, a request that a later commit has replaced could overrule that commit. */
+async function refuseReplaced(
+  group: ConsensusClient,
+  { signed }: PendingRequest,
+  timeoutMs: number,
+): Promise<void> {
+  if ((await group.ledger()).answered(signed) !== null) return;
+  if (await wasForLostGroup(group, signed)) return;
+  if ((await group.answered(signed, timeoutMs)) !== null) return;
+  await group.repository.replica.ports.storage.remove(pendingRequestPath(requestId(signed.bytes)));
+  throw new WnError('conflict', 'a later change has replaced the request', {
+    safe: 'the request has changed nothing',
+    hint: 'if you still want its change, run its command again',
+  });
+}
+
 async function resultOfRequest(
   group: ConsensusClient,
   pending: PendingRequest,
   timeoutMs: number,
 ): Promise<RequestResult | ResultWithExitCode<CommitCommandResult>> {
   const { replica, own: work } = group.repository;
+  if (isSettledBySync(replica.ports.storage, pending))
+    await refuseReplaced(group, pending, timeoutMs);
   const settled = await storeAndSettleRequest(group, pending, timeoutMs);
   const what = failedExpectationText(replica, pending.signed, settled) ?? 'what was asked for';
   let ops: number;

@@ -33,16 +33,24 @@ export async function recordStrongCommitMessage(
   { index, request }: StrongCommitInfo,
 ): Promise<void> {
   if (!needsMessageCommit(stored)) return;
-  const { own, replica } = group.repository;
   const { message } = stored;
-  const commit = await group.write(async () =>
-    // A command that was killed may have made the commit, and left the request.
-    replica.strong.history.messageCommit(index) === null
-      ? commitAfterDecision(own, message, (draft) => draft.add({ op: 'seen', index }))
-      : null,
-  );
-  await replica.ports.storage.remove(pendingRequestPath(request));
+  const commit = await commitMessageOfEntry(group, message, index);
+  await group.repository.replica.ports.storage.remove(pendingRequestPath(request));
   if (commit !== null && message !== null) await sendToDecider(group, commit);
+}
+
+/** Null if a sync has made that commit already, or a command that was killed afterwards. */
+export function commitMessageOfEntry(
+  group: ConsensusClient,
+  message: string | null,
+  index: number,
+): Promise<Commit | null> {
+  const { own, replica } = group.repository;
+  return group.write(() =>
+    commitAfterDecision(own, message, (draft) => {
+      if (replica.strong.history.messageCommit(index) === null) draft.add({ op: 'seen', index });
+    }),
+  );
 }
 
 /** Null if this device can't commit now. */

@@ -23,6 +23,7 @@ import { commitBeforeExchange } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
 import { checkBeforeSync, explainDamage, pullLostCommits } from './healStep.js';
 import { watchDamage } from '../trouble/watchDamage.js';
+import { watchStoredRequests } from '../strong/settleRequests.js';
 import { watchVoidDecisions } from '../trouble/watchVoid.js';
 
 /**
@@ -57,6 +58,7 @@ export async function stayInSync(
       void warn(text).catch((error: unknown) => live.fail(error));
     watchDamage(live, tell);
     watchVoidDecisions(live, tell);
+    watchStoredRequests(live, tell);
     if (commitsSaves)
       autoCommitSavedFiles(live, new ConflictWatch(live), (problem) =>
         warn(messageAndHint(problem)),

@@ -23,6 +23,7 @@ import { throughUpLinks } from '../remotes/linked.js';
 import { leaveStartingPointsIfDue } from '../remotes/startingPoints.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
 import { voidNotesAfterExchange } from '../strong/raiseNumbers.js';
+import { settleRequestsAfterExchange } from '../strong/settleRequests.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { chooseRemotes, isWanted, type ChosenRemotes } from './chooseRemotes.js';
@@ -142,6 +143,7 @@ export class SyncLoop {
     this.purgeNotes.push(...(await purgeNotesAfterExchange(this.context, this.repository, mode)));
     if (round === 1 || mode === 'sync')
       this.voidNotes.push(...(await voidNotesAfterExchange(this.context, this.repository)));
+    if (mode !== 'push') await settleRequestsAfterExchange(this.context, this.repository);
     const { ends, verdict } = done.exchanged;
     const hasDropped = ends.some(
       (end) => end.hadVoidEntries && verdict.answered.includes(end.name),

@@ -12,6 +12,7 @@ import type { WayName } from '../live/followSessions.js';
 import { LiveWorkspace } from '../live/liveWorkspace.js';
 import { BackgroundRemoteSync } from '../live/remoteSync.js';
 import { autoCommitSavedFiles } from '../live/saves.js';
+import { watchStoredRequests } from '../strong/settleRequests.js';
 import { watchVoidDecisions } from '../trouble/watchVoid.js';
 import { watchDamage } from '../trouble/watchDamage.js';
 import { pushUnsentCommits } from '../remotes/catchUp.js';
@@ -218,6 +219,7 @@ export class UpWorkspace {
     watchPrivacyChanges(live, options.log);
     watchDamage(live, options.log);
     watchVoidDecisions(live, options.log);
+    watchStoredRequests(live, options.log);
     leaveStartingPoints(live);
     await this.saveState();
   }
