@@ -78,7 +78,7 @@ describe('a repository that was set back in place', function () {
     assert.equal(await draw(), 3);
     setBack('newer');
     await assertRefused(desk);
-    await desk.ok('anchors', 'recover');
+    await desk.ok('anchors', 'recover', '--skip', '0');
     assert.equal(await draw(), 3);
     await expectAlike();
   });

@@ -162,7 +162,7 @@ describe('a move of the decisions', function () {
       await old.switchOff();
       await team.ann.ok('remote', 'add', 'ben', ben.folder);
       assert.match(await refusal(team.ann, 'anchors', 'add', 'anchor'), /has lost decisions/);
-      await team.ann.ok('anchors', 'recover');
+      await team.ann.ok('anchors', 'recover', '--skip', '0');
       await team.draw(team.ann);
     }));
 
@@ -174,7 +174,7 @@ describe('a move of the decisions', function () {
       await old.switchOff();
       const { dropped, group, predecessor } = await team.ann.ok('anchors', 'recover', '--dry-run');
       assert.deepEqual([dropped.length, dropped[0].place, group], [1, 'anchor', predecessor]);
-      await team.ann.ok('anchors', 'recover');
+      await team.ann.ok('anchors', 'recover', '--skip', '0');
       await team.draw(team.ann);
     }));
 

@@ -166,7 +166,7 @@ describe('a storage that decides', function () {
       // Cat never saw the claim, and fills its slot with another entry.
       await count(cat);
       assert.match(await refusal(ann, 13, 'renew', '--token', String(token)), lost);
-      await ann.ok('anchors', 'recover');
+      await ann.ok('anchors', 'recover', '--skip', '0');
       await ann.ok('anchors', 'add', 'origin');
       await ann.ok('renew', '--token', String(token));
       for (const one of [ben, cat]) await one.ok('sync');
@@ -203,7 +203,7 @@ describe('a storage that decides', function () {
       const name = slotsIn(bucket).at(-1)!;
       bucket.write(name, bucket.files.get(name)!.bytes.subarray(0, -1));
       assert.match(await refusal(ann, 13, 'claim', 'lock.md'), /is damaged.*wn anchors recover/);
-      await ann.ok('anchors', 'recover');
+      await ann.ok('anchors', 'recover', '--skip', '0');
       await ann.ok('anchors', 'add', 'origin');
       await ann.ok('claim', 'lock.md');
     }));

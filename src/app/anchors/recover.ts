@@ -8,9 +8,10 @@ import { LEDGER_CHECKPOINT_PATH } from '../../consensus/ledger/ledgerIndex.js';
 import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
 import { nonEmpty } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { corrected, wn } from '../../core/hints/commandLine.js';
 import { unfinished } from '../../core/hints/commandName.js';
 import { say } from '../../core/phrase.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
 import { fieldAddressKey, type NumberWrite } from '../../consensus/strong/draws.js';
@@ -30,6 +31,7 @@ import {
 import { decidingRemoteOf, isRolledBackStorage } from '../remotes/decidingStorage.js';
 import { storageRemotesOf } from '../remotes/endpoint.js';
 import { isDeviceRefused, wasDeviceRevoked } from '../remotes/refusals.js';
+import { warnEvenIfQuiet } from '../workspace/context.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
 import { firstUnreadableEntry, lacksEntries } from '../workspace/ledgerDamage.js';
 import { isForked, removeKeptBranches } from '../workspace/ledgerForks.js';
@@ -52,6 +54,8 @@ import { collectDecisions, type DroppedDecisions } from './collectDecisions.js';
 import { ownSeat } from './votingRight.js';
 
 const SLOW_STORAGE_MS = 60_000;
+/** The gap that hints suggest. */
+export const USUAL_SKIP = 100;
 
 export interface GroupRecoveryResult {
   readonly group: string;
@@ -79,15 +83,15 @@ export interface RecoverLostGroupOptions {
   readonly timeoutMs: number;
   readonly dryRun?: boolean;
   /** How many numbers each counter leaves out, since jobs may have drawn some that no copy has seen. */
-  readonly skip?: number;
+  readonly skip?: number | undefined;
 }
 
-/** Throws `conflict` if the group still decides, `denied` or `invalid`. */
+/** Throws `conflict` if the group still decides, `usage` if counters need `skip`, `denied` or `invalid`. */
 export async function recoverLostGroup(
   group: ConsensusClient,
   asked: RecoverLostGroupOptions,
 ): Promise<GroupRecoveryResult> {
-  const { key, timeoutMs, dryRun = false, skip = 0 } = asked;
+  const { key, timeoutMs, dryRun = false } = asked;
   const { replica, signer } = group.repository;
   const { lockTimeoutMs } = group.context;
   await recoveryAuthority(group, key);
@@ -101,6 +105,7 @@ export async function recoverLostGroup(
   // A storage that a patient pull could read may only be slow.
   if (storage !== null && dropped.every(({ place }) => place !== storage.name))
     await checkGroupIsLost(group, Math.max(timeoutMs, SLOW_STORAGE_MS));
+  const chosenSkip = asked.skip ?? (dryRun ? 0 : await askForSkip(group));
   // No other copy has brought the damaged entry, so the log can only go on from the one before it.
   if (!dryRun) await ledgerStoreOf(replica).setAsideUnreadable();
   const unreadable = firstUnreadableEntry(replica.ports.storage);
@@ -115,12 +120,15 @@ export async function recoverLostGroup(
       upTo: Math.min(upTo, unreadable - 1),
       ...losses,
       ...nonEmpty({
-        counters: show(planNumbers(replica, await group.ledger(), numbers, skip).counters),
+        counters: show(
+          planNumbers(replica, await group.ledger(), numbers, chosenSkip ?? 0).counters,
+        ),
       }),
       dryRun,
     };
   if (replacement !== null) await takeRecovery(replica, replacement, true);
-  // The entries that have come since may have changed the owners.
+  // The entries that have come since may have drawn from another counter, or changed the owners.
+  const skip = chosenSkip ?? (await askForSkip(group)) ?? 0;
   const by = await recoveryAuthority(group, key);
   const voter = await ownSeat(replica);
   const own = await signer();
@@ -144,6 +152,31 @@ export async function recoverLostGroup(
     ...losses,
     ...nonEmpty({ raised: show(raised), counters: show(counters) }),
   };
+}
+
+/**
+ * CI jobs keep no copy, so no copy can prove that it knows a counter's last number. Only the user can
+ * say how many numbers the jobs may have drawn. Null if there is no counter.
+ */
+async function askForSkip(group: ConsensusClient): Promise<number | null> {
+  const { context } = group;
+  const { replica } = group.repository;
+  const { counters } = planNumbers(replica, await group.ledger(), [], 0);
+  if (counters.length === 0) return null;
+  const shown = counters.map((write) => showNumber(replica, write));
+  const names = firstFew(shown.map(({ path, field, value }) => `${path}#${field} after ${value}`));
+  const risk = `numbers that this copy hasn’t seen could go out twice: ${names}`;
+  if (context.interactive) {
+    await warnEvenIfQuiet(context, risk);
+    const text = `Skip the next ${USUAL_SKIP} numbers of each counter`;
+    if (await context.prompter.confirm(context, { text, flag: '--skip N' })) return USUAL_SKIP;
+  }
+  const line = corrected('anchors recover', { flags: { skip: USUAL_SKIP } });
+  throw new WnError('usage', risk, {
+    safe: 'the group wasn’t replaced',
+    hint: say`skip more numbers than CI jobs and other devices can have drawn since the last sync, or 0 if they drew none: ${line}`,
+    details: { counters: shown },
+  });
 }
 
 /**

@@ -3,18 +3,17 @@ import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { raisedText } from '../../app/anchors/settleFork.js';
 import { settleVoidDecisions } from '../../app/strong/raiseNumbers.js';
-import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
+import { wn, asTyped } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import {
   followStorage,
   recoverLostGroup,
+  USUAL_SKIP,
   type GroupRecoveryResult,
 } from '../../app/anchors/recover.js';
 import { NOTHING_CHANGED } from '../../cli/render/memberWords.js';
 
-/** The gap in the example that the command prints. */
-const USUAL_SKIP = 100;
 const SKIP_MAX = 1_000_000_000;
 
 export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, GroupRecoveryResult> {
@@ -33,7 +32,8 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     'old group again.\n\n' +
     'A counter goes on above the highest number that this copy knows, and each copy that has ' +
     'seen a higher one raises it at its next sync. But CI jobs keep no copy, so nobody may know their ' +
-    'last number. Give --skip with more than they can have drawn since the last sync.\n\n' +
+    'last number. Give --skip with more than they can have drawn since the last sync. If there are ' +
+    'counters and you don’t, wn asks at a terminal, and refuses in a script.\n\n' +
     'Run the command on an owner’s device, or give the recovery key. If both happened, the recovery with the key counts. ' +
     'Without members, the owner is the device that made the workspace. If this device may not add anchors, first run wn ' +
     'recover with the key.';
@@ -65,7 +65,7 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
 
   protected async execute(): Promise<GroupRecoveryResult> {
     const group = await this.group();
-    const { key, timeout: timeoutMs, 'dry-run': dryRun, skip = 0 } = this.flags;
+    const { key, timeout: timeoutMs, 'dry-run': dryRun, skip } = this.flags;
     if (!this.flags['follow-storage'])
       return recoverLostGroup(group, { key, timeoutMs, dryRun, skip });
     const result = await followStorage(group, timeoutMs);
@@ -106,15 +106,13 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
   private renderCounters({ counters = [], dryRun }: GroupRecoveryResult, out: TextOutput): void {
     for (const { path, field, value } of counters)
       out.line`${path}: ${field} ${dryRun ? 'would go' : 'goes'} on after ${value}`;
-    const { skip } = this.flags;
-    const [first] = skip === undefined ? counters : [];
-    const gap = `${first?.field ?? 'FIELD'}+=${skip ?? USUAL_SKIP}`;
-    const set = wn('set', [first ? workspacePath(first.path) : asTyped('FILE'), gap], {
-      strong: true,
-    });
+    // A recovery with counters has always skipped, if only after a question.
+    const skip = this.flags.skip ?? (counters.length > 0 && !dryRun ? USUAL_SKIP : undefined);
+    const set = wn('set', [asTyped('FILE'), `FIELD+=${skip ?? USUAL_SKIP}`], { strong: true });
     if (skip !== undefined)
       return out.prose`--skip covers only counters that this copy has seen drawn; for any other, run before the jobs go on: ${set}`;
-    const way = dryRun && first ? `add --skip ${USUAL_SKIP}` : say`run for each counter: ${set}`;
+    const way =
+      counters.length > 0 ? `add --skip ${USUAL_SKIP}` : say`run for each counter: ${set}`;
     out.prose`CI jobs keep no copy, so they may have drawn later numbers, which would go out twice; to leave a gap, ${way}`;
   }
 }

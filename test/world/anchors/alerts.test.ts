@@ -74,7 +74,7 @@ describe('alerts', () => {
       await ben.ok('join', join(world.root, 'ticket'), ben.folder);
       await ben.ok('set', 't.md', 'owner=ben', '--strong');
       await anchor.command.kill();
-      await ann.ok('anchors', 'recover');
+      await ann.ok('anchors', 'recover', '--skip', '0');
       await a1.serveAnchor();
       await ann.ok('anchors', 'add', anchor.address);
       await world.advance(4_000);

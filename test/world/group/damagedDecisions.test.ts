@@ -92,7 +92,7 @@ describe('damaged decisions', function () {
         assert.match(failure!.message, /the record of its vote is damaged or missing/);
         assert.match(failure!.hint!, /: wn anchors recover$/);
         assert.match(JSON.stringify(await ann.run('doctor')), /"repair\\?":\\?"wn anchors recover/);
-        await ann.ok('anchors', 'recover');
+        await ann.ok('anchors', 'recover', '--skip', '0');
         await draw();
         await ann.ok('doctor');
       }));

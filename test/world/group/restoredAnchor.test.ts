@@ -103,7 +103,7 @@ describe('an anchor from a snapshot', () => {
       assert.equal(await job(), null);
       assert.match(await ann.text('anchors', 'status'), /vote again: wn anchors recover --skip/);
 
-      await ann.ok('anchors', 'recover');
+      await ann.ok('anchors', 'recover', '--skip', '0');
       for (const anchor of machines) await ann.ok('anchors', 'add', addressOf(anchor));
       await assertAllVote();
       assert.equal(await job(), 2);
@@ -139,7 +139,7 @@ describe('an anchor from a snapshot', () => {
       await a1.serveAnchor();
       assert.equal(await job(), null);
 
-      await ann.ok('anchors', 'recover');
+      await ann.ok('anchors', 'recover', '--skip', '0');
       await ann.ok('anchors', 'add', address);
       assert.equal(await job(), 2);
     }));

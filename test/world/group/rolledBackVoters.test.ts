@@ -36,7 +36,7 @@ describe('a rollback', function () {
       const found = findings.find(({ kind }: { kind?: string }) => kind === 'forked_decisions');
       assert.match(found.repair, /wn anchors recover/);
 
-      await ann.ok('anchors', 'recover');
+      await ann.ok('anchors', 'recover', '--skip', '0');
       for (const machine of machines) await ann.ok('anchors', 'add', addressOf(machine));
       await assertAllVote();
       await ben.ok('sync');
@@ -85,7 +85,7 @@ describe('a rollback', function () {
       const { exit, failure } = await ann.run('sync');
       assert.notEqual(exit, 0);
       assert.match(failure!.message, /decisions have forked/);
-      await ann.ok('anchors', 'recover');
+      await ann.ok('anchors', 'recover', '--skip', '0');
       assert.equal((await ann.ok('set', 't.md', 'n++', '--strong')).values.n, 4);
       await ann.ok('sync');
     }));

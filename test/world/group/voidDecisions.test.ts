@@ -106,7 +106,7 @@ describe('void decisions', () => {
       await site.draw(lap, 'added++', 'app.md');
       await site.draw(lap);
       await site.loseAnchors();
-      await site.recover('--skip', '1');
+      await site.recover('1');
       // Its first request is for the former group.
       assert.match((await site.tryDraw(lap)).failure!.message, /group was recovered/);
       assert.equal(await site.draw(lap), 2);
@@ -312,7 +312,7 @@ describe('a recovery', () => {
       assert.equal((await site.desk.ok('anchors', 'add', address)).notes, undefined);
     }));
 
-  it('says that jobs may have drawn more, and --skip leaves a gap in counters only', () =>
+  it('needs --skip if jobs may have drawn more, which leaves a gap in counters only', () =>
     inWorld(async (world) => {
       const site = await Site.setUp(world);
       const { desk } = site;
@@ -323,7 +323,10 @@ describe('a recovery', () => {
       await site.loseAnchors();
       const planned = await desk.text('anchors', 'recover', '--dry-run', '--timeout', '2s');
       assert.match(planned, /build would go on after 1\nCI jobs keep no copy.*--skip 100/);
-      assert.match(await site.recover('--skip', '100'), /build goes on after 101/);
+      const { failure } = await desk.run('anchors', 'recover', '--timeout', '2s');
+      assert.match(failure!.message, /could go out twice: counters\.md#build after 1$/);
+      assert.match(failure!.hint!, /: wn anchors recover --timeout 2s --skip 100$/);
+      assert.match(await site.recover('100'), /build goes on after 101/);
       assert.match(desk.read('deploy.md'), /replicas: 3/);
       assert.equal(await site.draw(), 102);
     }));

@@ -150,7 +150,7 @@ describe('a job with a summary', () => {
       await draw();
       await desk.ok('sync');
       world.network.barred.add('desk bucket');
-      await desk.ok('anchors', 'recover');
+      await desk.ok('anchors', 'recover', '--skip', '0');
       await desk.ok(...DRAW);
       world.network.barred.clear();
       await desk.ok('sync');

@@ -253,7 +253,7 @@ class Operator {
     yield* repeatUntil(dropsNothing, this.olga, 'anchors', 'recover', '--dry-run');
     const isRecovered = ({ exit, failure }: Answer): boolean =>
       exit === 0 || failure?.code === 'conflict';
-    yield* repeatUntil(isRecovered, this.olga, 'anchors', 'recover');
+    yield* repeatUntil(isRecovered, this.olga, 'anchors', 'recover', '--skip', '0');
   }
 
   *#moveOverFounder(): Steps {

@@ -83,8 +83,8 @@ export class Site {
   }
 
   /** The steps of the guide, on a desk that hasn't synced lately. Returns the output. */
-  async recover(...flags: string[]): Promise<string> {
-    const said = await this.desk.text('anchors', 'recover', '--timeout', '2s', ...flags);
+  async recover(skip = '0'): Promise<string> {
+    const said = await this.desk.text('anchors', 'recover', '--timeout', '2s', '--skip', skip);
     await this.addAnchors();
     return said;
   }
