@@ -10,7 +10,7 @@ import { utf8 } from '../../core/bytes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { printTextsIn, say, type UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import type { Replica } from '../../repo/replica.js';
@@ -28,8 +28,6 @@ import {
   wasForLostGroup,
   type PendingRequest,
 } from '../group/pendingRequests.js';
-import { sharedConsensusClient } from '../live/liveGroup.js';
-import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { commitMessageOfEntry } from './strongMessage.js';
@@ -39,8 +37,6 @@ import { endPendingCommit } from './whilePending.js';
 const OUTCOME_KEPT_MS = 24 * 3_600_000;
 /** Short, so that a sync without a network still ends soon. */
 const ANSWER_WAIT_MS = 3_000;
-const CHANGE_DELAY_MS = 1_000;
-const RETRY_MS = 60_000;
 
 /** Names each request even under cron, since `wn status` no longer will. After a failure, the next sync tries again. */
 export async function settleRequestsAfterExchange(
@@ -54,19 +50,6 @@ export async function settleRequestsAfterExchange(
   for (const note of notes instanceof WnError ? [] : notes) await warnEvenIfQuiet(context, note);
 }
 
-/** The same for a process that syncs without ever running `wn sync`. */
-export function watchStoredRequests(live: LiveWorkspace, tell: (text: string) => void): void {
-  const task = live.start(async () => {
-    if (!(await hasRequests(live.repository.replica.ports.storage))) return undefined;
-    const notes = await settleRequests(sharedConsensusClient(live)).catch(rethrowIfBug);
-    if (notes instanceof WnError) return RETRY_MS;
-    for (const text of printTextsIn(notes)) tell(text);
-    return undefined;
-  });
-  const unsubscribe = live.subscribe(() => task.schedule(CHANGE_DELAY_MS));
-  live.signal.addEventListener('abort', unsubscribe);
-}
-
 /** A command may have been killed while it ran the only voter, whose last decision no exchange brings. */
 async function fetchAnswers(group: ConsensusClient): Promise<void> {
   const open = await pendingRequests(group.repository.replica.ports.storage);
@@ -76,12 +59,13 @@ async function fetchAnswers(group: ConsensusClient): Promise<void> {
   await group.updateFiles();
 }
 
-async function hasRequests(storage: Storage): Promise<boolean> {
+export async function hasRequests(storage: Storage): Promise<boolean> {
   const folders = [PENDING_REQUESTS_FOLDER, SETTLED_REQUESTS_FOLDER];
   return (await Promise.all(folders.map((folder) => storage.list(folder)))).flat().length > 0;
 }
 
-async function settleRequests(group: ConsensusClient): Promise<readonly UserText[]> {
+/** Returns a note for each request that it has settled. */
+export async function settleRequests(group: ConsensusClient): Promise<readonly UserText[]> {
   const { storage, clock } = group.repository.replica.ports;
   const notes: UserText[] = [];
   for (const stored of await storedRequests(storage)) {

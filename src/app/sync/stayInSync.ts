@@ -23,7 +23,7 @@ import { commitBeforeExchange } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
 import { checkBeforeSync, explainDamage, pullLostCommits } from './healStep.js';
 import { watchDamage } from '../trouble/watchDamage.js';
-import { watchStoredRequests } from '../strong/settleRequests.js';
+import { watchStoredRequests } from '../trouble/watchRequests.js';
 import { watchVoidDecisions } from '../trouble/watchVoid.js';
 
 /**

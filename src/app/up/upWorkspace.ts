@@ -12,7 +12,7 @@ import type { WayName } from '../live/followSessions.js';
 import { LiveWorkspace } from '../live/liveWorkspace.js';
 import { BackgroundRemoteSync } from '../live/remoteSync.js';
 import { autoCommitSavedFiles } from '../live/saves.js';
-import { watchStoredRequests } from '../strong/settleRequests.js';
+import { watchStoredRequests } from '../trouble/watchRequests.js';
 import { watchVoidDecisions } from '../trouble/watchVoid.js';
 import { watchDamage } from '../trouble/watchDamage.js';
 import { pushUnsentCommits } from '../remotes/catchUp.js';
