@@ -18,7 +18,6 @@ import {
   setUpTasks,
 } from '../app/tasks/setUp.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
-import { warnOfGloballyIgnored } from '../app/workspace/globalGitIgnore.js';
 import { moveDataBesideFiles } from '../app/workspace/sandbox.js';
 import { SCHEMA_PATH } from '../tree/fields/committedSchema.js';
 import { withRepositoryAt, type Repository } from '../app/workspace/repository.js';
@@ -157,11 +156,6 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       ? await setUpTasks(this.context, repository, isNew)
       : null;
     const status = await work.status();
-    if (isNew && !this.flags.tasks) {
-      const files = status.changes.map(({ path }) => path);
-      const place = { root: made.location.root, dir: work.dir };
-      await warnOfGloballyIgnored(this.context, place, files, 'before');
-    }
     // A workspace that existed may have edits which the user isn't ready to commit.
     const commit = { message: 'set up the tasks', ...(!isNew && { under: [SCHEMA_PATH] }) };
     if (this.flags.tasks) await repository.own.commit(commit);

@@ -5,7 +5,9 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '../support/needs.js';
 import { skip } from '../support/skip.js';
-import { workspaceOfOne, type Machine } from './machine.js';
+import { workspaceOfOne, type Json, type Machine } from './machine.js';
+
+const pathsOf = ({ refused }: Json): string[] => refused.map(({ path }: Json) => path).sort();
 
 describe('the global Git ignore file', () => {
   let desk: Machine;
@@ -19,19 +21,23 @@ describe('the global Git ignore file', () => {
   afterEach(() => dispose());
 
   for (const command of ['commit -q', 'schedule run --commit --quiet']) {
-    it(`is named by wn ${command} when it takes such a file, and not again`, async () => {
+    it(`keeps wn ${command} from taking such a file, until a commit names it`, async () => {
       for (const path of ['b.md', 'diary.local.md', 'x/private/y/c.md']) desk.write(path, path);
-      const { notices } = await desk.run(...command.split(' '));
-      assert.match(notices, /takes diary\.local\.md, x\/private\/y\/c\.md, although your global/);
+      const { exit, result } = await desk.run(...command.split(' '));
+      const held = ['diary.local.md', 'x/private'];
+      assert.deepEqual([exit, pathsOf(result), pathsOf(await desk.ok('status'))], [3, held, held]);
+      assert.doesNotMatch(await desk.text('show', '--stat'), /diary|private/);
+      await desk.ok('commit', ...held);
+      assert.match(await desk.text('show', '--stat'), /diary[^]*c\.md/);
       desk.write('diary.local.md', 'more');
-      assert.doesNotMatch((await desk.run(...command.split(' '))).notices, /global/);
+      await desk.ok(...command.split(' '));
     });
   }
 
   it('gives way to a rule of the workspace', async () => {
     desk.write('.wnignore', '!shared.local.md\n');
     desk.write('shared.local.md', 'x');
-    assert.equal((await desk.run('commit')).notices, '');
+    assert.deepEqual(pathsOf(await desk.ok('commit')), []);
   });
 
   it('is found by core.excludesFile', async function () {
@@ -40,16 +46,16 @@ describe('the global Git ignore file', () => {
     desk.write('../.gitconfig', '[core]\nexcludesFile = ~/mine\n');
     desk.write('../mine', '*.draft\n');
     desk.write('a.draft', 'x');
-    assert.match((await desk.run('commit')).notices, /takes a\.draft, although/);
+    assert.deepEqual(pathsOf((await desk.run('commit')).result), ['a.draft']);
   });
 
   it('keeps its files out after the command that wn init prints', async function () {
     needs(this, 'a POSIX shell');
     desk.write('../new/diary.local.md', 'x');
     desk.write('../new/.wnignore', 'no-last-newline');
-    const { notices } = await desk.run('init', '../new');
-    execSync(/on this device: (.*)/.exec(notices)?.[1] ?? assert.fail(notices));
-    assert.equal((await desk.run('-C', '../new', 'commit')).notices, '');
+    const text = await desk.text('init', '../new');
+    execSync(/on this device: (.*)/.exec(text)?.[1] ?? assert.fail(text));
+    await desk.ok('-C', '../new', 'commit');
     assert.doesNotMatch(await desk.text('-C', '../new', 'list'), /diary/);
     assert.ok(fs.existsSync(join(desk.root, 'new/diary.local.md')));
   });

@@ -49,7 +49,8 @@ describe('a hint on a schedule', () => {
       env['XDG_CONFIG_HOME'] = join(root, 'config');
       fs.rmSync(bin, { recursive: true, force: true });
       fs.mkdirSync(bin);
-      for (const [name, text] of Object.entries({ systemctl: '#!/bin/sh\n', ...texts })) {
+      const usual = { systemctl: '#!/bin/sh\n', loginctl: '#!/bin/sh\necho Linger=yes\n' };
+      for (const [name, text] of Object.entries({ ...usual, ...texts })) {
         fs.writeFileSync(join(bin, name), text, { mode: 0o755 });
       }
     };

@@ -86,7 +86,7 @@ export interface RecoverLostGroupOptions {
   readonly skip?: number | undefined;
 }
 
-/** Throws `conflict` if the group still decides, `usage` if counters need `skip`, `denied` or `invalid`. */
+/** Throws `conflict` if the group still decides, `partly` if counters need `skip`, `denied` or `invalid`. */
 export async function recoverLostGroup(
   group: ConsensusClient,
   asked: RecoverLostGroupOptions,
@@ -172,7 +172,7 @@ async function askForSkip(group: ConsensusClient): Promise<number | null> {
     if (await context.prompter.confirm(context, { text, flag: '--skip N' })) return USUAL_SKIP;
   }
   const line = corrected('anchors recover', { flags: { skip: USUAL_SKIP } });
-  throw new WnError('usage', risk, {
+  throw new WnError('partly', risk, {
     safe: 'the group wasn’t replaced',
     hint: say`skip more numbers than CI jobs and other devices can have drawn since the last sync, or 0 if they drew none: ${line}`,
     details: { counters: shown },

@@ -7,7 +7,7 @@ import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { decodeRequest } from '../../consensus/strong/request.js';
@@ -140,7 +140,7 @@ export function requireExpectation(replica: Replica, one: Expectation, text: str
 function falseExpectation(message: string, reason: string, value: Value | undefined): WnError {
   return new WnError('conflict', message, {
     safe: 'nothing was changed',
-    hint: say`look at it (${wn('show')}), then try again`,
+    hint: say`look at it (${wn('show', [asTyped('PATH')])}), then try again`,
     details: { reason, value: value ?? null },
   });
 }

@@ -5,7 +5,7 @@ import type { Context } from './context.js';
 import type { Arrivals } from './arrivals.js';
 import { noteVerdict, runCheck } from './checkHook.js';
 import { changesOfView, withPreview } from './checkPreview.js';
-import { warnOfGloballyIgnored } from './globalGitIgnore.js';
+import { globallyIgnored } from './globalGitIgnore.js';
 import { hasHook, type CopyWithHooks } from './runHook.js';
 
 /** `author` makes the commits. It is a guest's replica, or the copy's own. */
@@ -38,8 +38,7 @@ export function workCopyHooks(
       );
       if (refusal !== null) throw refusal;
     },
-    noteNewFiles: (dir, paths) =>
-      warnOfGloballyIgnored(context, { root: copy.location.root, dir }, paths, 'during'),
+    doubtedPaths: (dir, paths) => globallyIgnored(context, { root: copy.location.root, dir }, paths),
     noteArrival: (paths) => arrivals().note(paths),
   };
 }

@@ -2,6 +2,7 @@
 import type { OpSink } from '../../repo/draft.js';
 import { writePrivateRecord } from '../private/record.js';
 import { rememberRefusedSecrets } from '../scan/refusedSecrets.js';
+import { withoutChanges } from '../scan/leftOut.js';
 import { withoutMassChange } from '../scan/massChange.js';
 import { storeOpenFileWaits } from '../scan/openFiles.js';
 import { noteScannedOwners } from '../snapshot/owners.js';
@@ -11,7 +12,7 @@ import type { CommitOptions } from './commitTypes.js';
 import { requireMatch } from './fallbacks.js';
 import { findChanges } from './findChanges.js';
 import { besideHeldEdits } from './heldEdits.js';
-import { checkScan } from './hookPoints.js';
+import { checkScan, doubtedNewPaths } from './hookPoints.js';
 import { besidePendingCommits } from './pendingParts.js';
 import { permittedChanges } from './permittedChanges.js';
 import { addScanToDraft } from './record.js';
@@ -47,7 +48,10 @@ export async function draftChangesOnDisk(
 
   // Leave out what must stay here. A mass change is counted without that, but with what only waits for it.
   const meant = options.force ? found : (guard?.(state, found, moves) ?? found);
-  const permitted = permittedChanges(work, state, { found: meant, moves }, options);
+  const isUsers = options.named === true || options.unattended === true || options.automatic === true;
+  const doubted = isUsers && !options.force ? doubtedNewPaths(work, { found: meant, moves }, options) : [];
+  const undoubted = withoutChanges({ found: meant, moves }, doubted);
+  const permitted = permittedChanges(work, state, undoubted, options);
   const { pending, ...free } = await besidePendingCommits(places, permitted, options);
   // A strong commit has asked about its saves before, since it can't leave a file out.
   const isLiteral = options.force === true || options.restored !== undefined || draft.whole;

@@ -13,6 +13,9 @@ import type { TreeState } from '../snapshot/state.js';
 import type { MaterialiseResult } from '../write/materialise.js';
 import type { WritePlanInput } from '../write/plan.js';
 import type { WorkCopy } from './workCopy.js';
+import type { Findings } from '../scan/moves.js';
+import type { PathWithType } from '../scan/namedByRules.js';
+import type { ChangeSelection } from '../scan/selection.js';
 
 export interface WorkCopyHooks {
   /** True if commits must pass a check. */
@@ -24,8 +27,8 @@ export interface WorkCopyHooks {
   checkFolder(paths: readonly string[]): Promise<void>;
   /** Checks a commit that is only in memory so far. Throws `check_failed`. */
   checkView(state: TreeState): Promise<void>;
-  /** Called with the new files that a commit takes, once it has passed the check. */
-  noteNewFiles(dir: WorkDir, paths: readonly string[]): Promise<void>;
+  /** The paths that may be private, by what the user has set up outside of the workspace. */
+  doubtedPaths(dir: WorkDir, paths: readonly PathWithType[]): readonly SkippedPath[];
   /** Called before these files change. */
   noteArrival(paths: readonly string[]): Promise<void>;
 }
@@ -61,20 +64,37 @@ export async function checkScan(
   { added, modified, vanished }: ScanResult,
   refused: readonly SkippedPath[],
 ): Promise<void> {
-  if (hooks === null) return;
+  if (hooks?.checks !== true) return;
   const leftOut = new Set(refused.map(({ path }) => path));
   const isTaken = ({ path, type }: { path: string; type: string }): boolean =>
     type !== 'folder' && !isAtOrBelow(path, leftOut);
-  if (hooks.checks) {
-    const read = [...added, ...modified].filter(isTaken);
-    const paths = [...read, ...vanished.filter(isTaken)].map(({ path }) => path);
-    await hooks.checkFolder([...new Set(paths)].sort());
-    const statNow = (path: string) => orNull(() => dir.stat(path));
-    const changed = read.find(({ path, stat }) => !isFileUnchanged(stat, statNow(path)));
-    if (changed !== undefined) throw new ChangedDuringCheckError(changed.path);
-  }
-  const newFiles = added.filter(isTaken).map(({ path }) => path);
-  await hooks.noteNewFiles(dir, newFiles);
+  const read = [...added, ...modified].filter(isTaken);
+  const paths = [...read, ...vanished.filter(isTaken)].map(({ path }) => path);
+  await hooks.checkFolder([...new Set(paths)].sort());
+  const statNow = (path: string) => orNull(() => dir.stat(path));
+  const changed = read.find(({ path, stat }) => !isFileUnchanged(stat, statNow(path)));
+  if (changed !== undefined) throw new ChangedDuringCheckError(changed.path);
+}
+
+/** The new files and folders that wait until a commit names them, or a doubted folder above them. */
+export function doubtedNewPaths(
+  { hooks, dir }: Pick<WorkCopy, 'hooks' | 'dir'>,
+  { found, moves }: Findings,
+  { under = [], named = false }: ChangeSelection,
+): readonly SkippedPath[] {
+  const added = found.added.filter(({ path }) => !moves.moved.has(path));
+  const doubted = added.length === 0 ? [] : (hooks?.doubtedPaths(dir, added) ?? []);
+  if (doubted.length === 0) return [];
+  const typed = named ? under.filter((path) => path !== '') : [];
+  const asFolders = typed.map((path) => ({ path, type: 'folder' as const }));
+  const meant = new Set(hooks!.doubtedPaths(dir, asFolders).map(({ path }) => path));
+  const all = new Set(doubted.map(({ path }) => path));
+  return doubted.filter(
+    ({ path }) =>
+      !isBelowAnyFolder(path, all) &&
+      !isAtOrBelow(path, meant) &&
+      !typed.some((each) => matchesPathFilter(each, [path])),
+  );
 }
 
 /** A command's change that goes to the group. */

@@ -16,6 +16,7 @@ import type { TreeState } from '../snapshot/state.js';
 import type { ScanGuard } from './commitTypes.js';
 import { findChanges } from './findChanges.js';
 import { forbiddenChanges } from './forbidden.js';
+import { doubtedNewPaths } from './hookPoints.js';
 import { findHeldSaves, leftOutAsStale } from './staleSavePolicy.js';
 import type { TreeStateCache } from './treeStateCache.js';
 import { unreadableFiles } from './unreadableFiles.js';
@@ -72,6 +73,7 @@ export async function readStatus(
     changes,
     refused: [
       ...limited.refused,
+      ...doubtedNewPaths(work, { found: limited, moves }, {}),
       ...findHeldSaves({ replica, dir, state }, under, changes).map(leftOutAsStale),
       ...unreadableFiles({ replica, dir, state, schema }, { found: limited, moves }),
     ],

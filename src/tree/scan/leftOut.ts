@@ -113,7 +113,7 @@ export function withoutChanges(findings: Findings, skipped: readonly SkippedPath
     if (top !== undefined) folders.set(top, path);
   }
   const tops = new Set(folders.keys());
-  const isHeld = (path: string): boolean => held.has(path) || isAtOrBelow(path, tops);
+  const isHeld = (path: string): boolean => isAtOrBelow(path, held) || isAtOrBelow(path, tops);
   const staying = [
     ...deletedEntries(findings).filter(
       ({ path }) => held.has(path) || isAtOrBelow(pathAfterMoves(path), tops),

@@ -216,7 +216,7 @@ describe('wn schedule', function () {
       box.has('crontab', CRONTAB);
       await box.json(['schedule']);
       box.has('systemctl', '#!/bin/sh\nexit 1\n');
-      const { result } = await box.json(['schedule', '--using', 'systemd']);
+      const { result } = await box.json(['schedule', '--using', 'systemd'], 3);
       const items = result?.['items'] as readonly Record<string, unknown>[];
       assert.deepEqual(
         [items.length, items[0]?.['using'], items[0]?.['active']],

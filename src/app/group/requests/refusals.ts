@@ -40,7 +40,7 @@ interface Explanation {
 
 const nothingChanged = (next?: UserText): UserText => safeAndNext('nothing was changed', next);
 
-const AGAIN = nothingChanged(say`look at it (${wn('show')}), then try again`);
+const AGAIN = nothingChanged(say`look at it (${wn('show', [asTyped('PATH')])}), then try again`);
 const MISSING_RIGHT: Explanation = {
   code: 'denied',
   text: 'this device lacks the right for that',
