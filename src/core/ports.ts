@@ -374,8 +374,8 @@ export interface WorkDir {
   /** The path that an absolute target of a link names. Null if that is outside. */
   pathOfAbsolute?(target: string): Path | null;
   /**
-   * Why a database or an office document must not be replaced now; null if it may. Writes, renames
-   * and a `remove` with `over` check this themselves, and fail for that path.
+   * Why a database or an office document must not be written now, even if it is missing; null if it
+   * may. Writes, renames and a `remove` with `over` check this themselves, and fail for that path.
    */
   whyInUse(path: Path): Advice | null;
   /** The files that a program has open for writing. A call may take milliseconds, so ask for many. */

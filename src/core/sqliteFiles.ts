@@ -26,6 +26,11 @@ export function hasSqliteHeader(head: Uint8Array | null): boolean {
   );
 }
 
+/** Whether these bytes begin a write-ahead log, or a rollback journal that is in force. */
+export function hasLogHeader(head: Uint8Array | null): boolean {
+  return head !== null && SIDE_FILE_START.test(bufferOf(head).toString('hex', 0, 8));
+}
+
 /** The database to which `path` belongs if it is a side file. Null if its name rules that out. */
 export function databasePathOf(path: string): string | null {
   const ending = SIDE_FILE_ENDING.exec(path);
@@ -44,5 +49,5 @@ export function isSqliteSideFile(path: string, readHead: HeadReader): boolean {
   if (log === null) return false;
   const start = bufferOf(log).toString('hex', 0, 8);
   // A journal starts with zeros until SQLite has synced it.
-  return SIDE_FILE_START.test(start) || (/^0*$/.test(start) && readHead(database) !== null);
+  return hasLogHeader(log) || (/^0*$/.test(start) && readHead(database) !== null);
 }

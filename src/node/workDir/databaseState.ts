@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import { endianness } from 'node:os';
 import { bufferOf } from '../../core/bytes.js';
 import {
+  hasLogHeader,
   hasSqliteHeader,
   isSqliteSideFile,
   mayBeDatabaseSize,
@@ -54,6 +55,22 @@ export function neededSideFile(path: string): string | null {
   return journal ?? sideFiles(path, '-wal').find(() => !isLogCopied(path)) ?? null;
 }
 
+interface DatabaseLog {
+  readonly file: string;
+  readonly stat: fs.Stats;
+  /** Whether SQLite would copy pages from the log into any database at that path. */
+  readonly hasPages: boolean;
+}
+
+/** Pages count even after a checkpoint, which has copied them only into the log's own database. */
+export function logsOf(path: string): readonly DatabaseLog[] {
+  return sideFiles(path, '-wal', '-journal').flatMap((file) => {
+    const stat = lstatIfExists(file);
+    if (stat === undefined) return [];
+    return { file, stat, hasPages: stat.size > LOG.headerBytes && hasLogHeader(readHead(file)) };
+  });
+}
+
 /** Whether a checkpoint has copied the whole write-ahead log. Some programs keep such a log. */
 function isLogCopied(path: string): boolean {
   const log = readPart(`${path}-wal`, 0, LOG.headerBytes + 1);
@@ -76,7 +93,8 @@ function isLogCopied(path: string): boolean {
  */
 export function removeStaleSideFiles(path: string): boolean {
   const sides = sideFiles(path, '-wal', '-shm', '-journal');
-  if (sides.length === 0 || !isDatabase(path, fs.lstatSync(path))) return true;
+  const stat = sides.length === 0 ? undefined : lstatIfExists(path);
+  if (stat?.isFile() !== true || !isDatabase(path, stat)) return true;
   return withOpenFile(path, 'r+', (fd) => {
     if (loadedNativeCalls()?.tryLock(fd) !== true || neededSideFile(path) !== null) return false;
     for (const side of sides) fs.rmSync(side, { force: true });

@@ -5,13 +5,14 @@
  */
 import type { Stats } from 'node:fs';
 import { basename, dirname, normalize } from 'node:path';
-import { adviceText, type Advice } from '../../core/errors.js';
+import type { Advice } from '../../core/errors.js';
 import { IN_USE } from '../../core/fileStat.js';
 import { pathForShell } from '../../core/hints/commandLine.js';
 import type { Path } from '../../core/ports.js';
 import { SYSTEM } from '../system/current.js';
 import {
   isDatabase,
+  logsOf,
   neededSideFile,
   removeStaleSideFiles,
   statOfCompanion,
@@ -30,27 +31,20 @@ const OPEN: Advice = { message: `${IN_USE}: a program has it open`, isInUse: tru
 /** See `WorkDir.whyInUse`. */
 export function whyInUse(path: string): Advice | null {
   const stat = lstatIfExists(path);
-  if (stat === undefined) {
-    const side = neededSideFile(path);
-    if (side === null) return null;
-    return {
-      message: `${basename(side)} is left from another database`,
-      repair: 'move that file away',
-    };
-  }
-  if (!stat.isFile()) return null;
-  if (!isDatabase(path, stat)) return whyLocked(path, stat);
+  if (stat?.isDirectory() === true) return null;
+  if (stat?.isFile() !== true || !isDatabase(path, stat))
+    return whyLogIsLeft(path) ?? whyLocked(path, stat);
   if (SYSTEM.files.isOpen(path, stat)) return OPEN;
   const side = neededSideFile(path);
   return side === null ? null : whyAbandoned(path, side);
 }
 
-/** Throws `busy` if a program is using the file. */
+/** Throws `busy` if a program is using the file, or the name of a file that is missing. */
 export function prepareToReplace(absolute: string, path: Path): void {
   const why =
     whyInUse(absolute) ??
     (removeStaleSideFiles(absolute) ? null : { message: IN_USE, isInUse: true });
-  if (why !== null) throw fileInUseError(path, adviceText(why));
+  if (why !== null) throw fileInUseError(path, why);
 }
 
 /** See `WorkDir.whyInconsistent`. */
@@ -86,11 +80,29 @@ function whyAbandoned(path: string, side: string): Advice {
   };
 }
 
-function whyLocked(path: string, stat: Stats): Advice | null {
+/**
+ * For a path whose database was deleted or overwritten. SQLite would apply that database's log to the
+ * next database at this path, and so damage it.
+ */
+function whyLogIsLeft(path: string): Advice | null {
+  for (const { file, stat, hasPages } of logsOf(path)) {
+    // A program that has the deleted database open may still write to an empty log.
+    if (SYSTEM.files.isOpen(file, stat))
+      return { message: `${IN_USE}: a program still has ${basename(file)} open`, isInUse: true };
+    if (hasPages)
+      return {
+        message: `${basename(file)} is left from another database`,
+        repair: 'move that file away',
+      };
+  }
+  return null;
+}
+
+function whyLocked(path: string, stat: Stats | undefined): Advice | null {
   for (const name of lockFileNames(basename(path))) {
     const lock = statOfCompanion(`${dirname(path)}/${name}`);
     if (lock === null) continue;
-    if (SYSTEM.files.isOpen(path, stat)) return OPEN;
+    if (stat !== undefined && SYSTEM.files.isOpen(path, stat)) return OPEN;
     if (Math.abs(Date.now() - lock.mtimeMs) < LOCK_FILE_MS)
       return {
         message: `${IN_USE}: an office program has locked it`,

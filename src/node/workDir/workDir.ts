@@ -340,6 +340,7 @@ class DiskWorkDir implements WorkDir {
       else {
         retryWhileHeldSync(() => {
           if (workfile.lstatIfExists(target) !== undefined) throw pathTakenError(to);
+          if (moving.isFile()) prepareToReplace(target, to);
           giveName(to, [source, dirname(target)], () => fs.renameSync(source, target));
         });
       }
@@ -446,7 +447,7 @@ class DiskWorkDir implements WorkDir {
     const { path, temp } = begun;
     const target = this.#absolute(path);
     try {
-      if (workfile.lstatIfExists(target) !== undefined) throw pathTakenError(path);
+      if (workfile.lstatIfExists(target) ?? whyInUse(target)) throw pathTakenError(path);
       fs.renameSync(temp.path, target);
     } catch {
       return this.#finish(begun, null);
@@ -480,7 +481,7 @@ class DiskWorkDir implements WorkDir {
     try {
       made = this.#change(path, (target) => {
         if (failure !== null) throw failure;
-        if (old !== null) prepareToReplace(target, path);
+        prepareToReplace(target, path);
         const saved = old === null ? null : saveAside(this.#savedRoot, target, saveAs);
         // Checks before each attempt, since the program that holds the file may be saving it.
         return retryWhileHeldSync((retries) => {

@@ -1,8 +1,8 @@
 /** Errors about files of the working directory that can't be read or changed. */
 import { TO_LEAVE_OUT } from '../../core/innerRepository.js';
-import { WnError } from '../../core/errors.js';
+import { adviceText, WnError, type Advice } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { say } from '../../core/phrase.js';
 import { errnoOf, toFileError } from '../disk/faults.js';
 import { SYSTEM } from '../system/current.js';
 
@@ -65,9 +65,10 @@ export function changedMeanwhileError(path: Path): WnError {
   });
 }
 
-export function fileInUseError(path: Path, ofPath: UserText): WnError {
+export function fileInUseError(path: Path, why: Advice): WnError {
+  const ofPath = adviceText(why);
   return new WnError('busy', say`'${path}' was left as it is, because ${ofPath}`, {
-    hint: 'close the file, then run the command again',
+    hint: `${why.isInUse ? 'close the file, ' : ''}then run the command again`,
     ofPath,
   });
 }

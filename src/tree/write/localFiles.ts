@@ -4,6 +4,7 @@
  */
 import { adviceText } from '../../core/errors.js';
 import type { DirEntry, WorkDir } from '../../core/ports.js';
+import { databasePathOf } from '../../core/sqliteFiles.js';
 import {
   baseName,
   isGitOrWnName,
@@ -14,6 +15,7 @@ import {
 import { noteFilesMovingIn } from '../scan/allowedSecrets.js';
 import { lostEncryptionTest } from '../scan/gitAttributes.js';
 import { IGNORE_FILES, isIgnored } from '../scan/ruleFiles.js';
+import { isSideFile } from '../scan/temporaryNames.js';
 import { catchPathFault, statOf } from './onDisk.js';
 import { isSameNameOnDisk, type WritePlan, type WritePlanInput } from './plan.js';
 
@@ -62,8 +64,18 @@ function untrackedNames({ dir, state, faults }: Pass, from: string, to: string):
     faults.set(from, adviceText(why));
     return [];
   }
+  const moving = names.filter((name) => !isStaleSideFile(dir, joinPath(from, name)));
   // Ignore files go first, so that their rules hold for the others.
-  return [...IGNORE_FILES.filter((name) => names.includes(name)), ...names];
+  return [...IGNORE_FILES.filter((name) => names.includes(name)), ...moving];
+}
+
+/**
+ * Such a file is removed when its database leaves. At the new path, SQLite would apply it to a database
+ * that may have changed with the move.
+ */
+function isStaleSideFile(dir: WorkDir, path: string): boolean {
+  const database = databasePathOf(path);
+  return database !== null && statOf(dir, database) !== null && isSideFile(dir, path);
 }
 
 /** True for the old ignore file of a folder whose move waits. Without it, local files would sync. */

@@ -14,7 +14,7 @@ import { InProcessDevice } from '../../support/inProcessDevice.js';
 import { skip, whyNo } from '../../support/skip.js';
 import { query, SqliteShell } from '../support/sqlite.js';
 
-const PARTLY = 3;
+const [PARTLY, BUSY] = [3, 11];
 const SPILL = `pragma cache_size=1; begin; insert into t select zeroblob(3000) from generate_series(1, 50);`;
 
 describe('a SQLite database', function () {
@@ -98,6 +98,66 @@ describe('a SQLite database', function () {
     await add(ann, 'ann');
     await ben.json(['sync']);
     assert.equal(rowsOf(fileOf(ben)), 'ben,ann');
+  });
+
+  for (const [state, mode, ...lastWords] of [
+    ['with new rows', 'wal', `insert into t values('crash');`],
+    [
+      'that a checkpoint has copied',
+      'wal',
+      `insert into t values('crash'); pragma wal_checkpoint;`,
+    ],
+    ['of half a transaction', 'delete', SPILL],
+  ] as const) {
+    it(`isn't restored beside a log ${state}, if it was deleted or overwritten`, async () => {
+      await openOnBen(mode);
+      await shell.run(...lastWords);
+      await shell.kill();
+      const log = fileOf(ben) + (mode === 'wal' ? '-wal' : '-journal');
+      const restore = ['restore', 'data/books.db', '--at', '@'];
+      for (const destroy of [(file) => fs.writeFileSync(file, 'oops'), fs.rmSync]) {
+        destroy(fileOf(ben));
+        const { error } = await ben.json(restore, BUSY);
+        assert.match(JSON.stringify(error), /books.db-\w+ is left from another database/);
+      }
+      fs.renameSync(log, join(folder, 'old log'));
+      await ben.json(restore);
+      assert.equal(rowsOf(fileOf(ben)), '');
+    });
+  }
+
+  it("isn't restored while a program has the deleted database open", async () => {
+    await openOnBen('wal');
+    fs.rmSync(fileOf(ben));
+    await ben.json(['restore', 'data/books.db', '--at', '@'], BUSY);
+    await shell.kill();
+    await ben.json(['restore', 'data/books.db', '--at', '@']);
+  });
+
+  it("isn't moved to the log of a deleted database, and isn't lost meanwhile", async () => {
+    await openOnBen('wal');
+    await shell.open(join(ben.root, 'old.db'));
+    await shell.run(`pragma journal_mode=wal; create table t(name); insert into t values('old');`);
+    await shell.kill();
+    fs.rmSync(join(ben.root, 'old.db'));
+    await ann.json(['mv', 'data/books.db', 'old.db']);
+    await ben.json(['sync'], PARTLY);
+    assert.deepEqual([fileOf(ben), join(ben.root, 'old.db')].map(fs.existsSync), [true, false]);
+    fs.rmSync(join(ben.root, 'old.db-wal'));
+    await ben.json(['sync']);
+    assert.equal(rowsOf(join(ben.root, 'old.db')), '');
+  });
+
+  it('leaves a copied log behind when it changes and its folder moves', async () => {
+    await openOnBen('wal');
+    await shell.run(`insert into t values('ben'); pragma wal_checkpoint;`);
+    await shell.kill();
+    await ben.json(['sync', '-m', 'ben']);
+    await add(ann, 'ann');
+    await ann.json(['mv', 'data', 'moved']);
+    await ben.json(['sync']);
+    assert.equal(rowsOf(join(ben.root, 'moved/books.db')), 'ben,ann');
+    assert.equal(fs.existsSync(join(ben.root, 'data')), false);
   });
 
   it('follows a move of its folder once it is closed, with its new rows', async () => {
