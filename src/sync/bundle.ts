@@ -40,6 +40,11 @@ export function magicLineOf(kind: 'bundle' | 'backup', format: number | null = n
   return utf8(`wn-${kind}/${format ?? 1}\n`);
 }
 
+/** Whether a file that begins with these bytes is of this kind, in any version. */
+export function isOfKind(start: Uint8Array, kind: 'bundle' | 'backup'): boolean {
+  return Buffer.from(start).toString('latin1').startsWith(`wn-${kind}/`);
+}
+
 const MAGIC = magicLineOf('bundle');
 
 /**
@@ -176,8 +181,7 @@ export function checkMagic(
 ): void {
   for (let format = 1; format <= NEWEST_FORMAT; format++)
     if (equalBytes(start, magicLineOf(kind, format))) return;
-  const isNewer = Buffer.from(start).toString('latin1').startsWith(`wn-${kind}/`);
-  throw isNewer
+  throw isOfKind(start, kind)
     ? new WnError('unknown_format', `this ${kind} has another version of the format`, {
         hint: hints.newer,
       })

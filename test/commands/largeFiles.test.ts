@@ -135,7 +135,7 @@ describe('large files', () => {
     const file = join(desk.root, 'backup');
     await whileDeskIsAway(async () => {
       for (const command of ['backup', 'bundle']) {
-        const { exit, result } = await lap.run(command, file);
+        const { exit, result } = await lap.run(command, join(desk.root, command));
         assert.deepEqual([exit, result.oldVersionsLeftOut], [3, 1]);
       }
     });

@@ -22,7 +22,12 @@ import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Outcome } from '../workspace/outcome.js';
 import { safeFolderName } from './adopt.js';
 import { checkEmpty, prepareLocation } from './create.js';
-import { writeStreamAtomically } from './bundles.js';
+import {
+  checkReplaceable,
+  fileBehindLink,
+  notReplacedError,
+  writeStreamAtomically,
+} from './bundles.js';
 import type { Context } from '../workspace/context.js';
 import {
   deviceKey,
@@ -56,24 +61,42 @@ export interface BackupResult extends WithOldVersionsLeftOut {
 }
 
 /**
- * Writes a backup to the file `name`. Throws `usage` for a file inside the workspace, and
- * `disk_full` or another error if it can't write the file.
+ * Writes a backup to the file `name`. Throws `usage` for a file inside the workspace, `exists`
+ * for one that is no backup of this workspace, and `disk_full` or another error if it can't write the file.
  */
 export async function backUp(context: Context, name: string): Promise<Outcome<BackupResult>> {
   const repository = await openCurrentRepository(context);
   const { replica, location } = repository;
   const file = resolveTyped(context.cwd, name);
-  if (pathInside(location.root, file) !== null) {
+  if (pathInside(location.root, fileBehindLink(file)) !== null) {
     throw new WnError('usage', 'the backup would be inside the workspace', {
       safe: 'nothing was written',
       hint: 'name a file outside of it, best on another disk',
     });
   }
+  checkReplaceable(file, 'backup');
+  const older = await readHeader(file);
+  if (older !== null && older.config.workspace !== replica.ws)
+    throw notReplacedError(`${file} is the backup of another workspace, ${older.config.name}`);
   return writeWholeHistory<BackupResult>(context, repository, async (chunks) => {
     const bytes = await writeStreamAtomically(file, writeBackup(replica, chunks.notStored()));
     const missing = Math.min(chunks.missing, MISSING_COUNTED_MAX);
     return { file, bytes, commits: replica.history.commitCount(), missing };
   });
+}
+
+/** Null unless the file is a backup whose start can be read. */
+async function readHeader(file: string): Promise<BackupHeader | null> {
+  if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return null;
+  const stream = createReadStream(file);
+  try {
+    return (await openBackup(stream)).head;
+  } catch (error) {
+    if (error instanceof WnError) return null;
+    throw toFileError(error, file);
+  } finally {
+    stream.destroy();
+  }
 }
 
 export interface RestoreBackupResult extends JoinResult {

@@ -1,14 +1,23 @@
 /** Writes bundles to files atomically, and reads them as streams. */
 import { once } from 'node:events';
-import { createReadStream, createWriteStream, renameSync, rmSync, statSync } from 'node:fs';
+import {
+  createReadStream,
+  createWriteStream,
+  lstatSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { WnError, adviceText } from '../../core/errors.js';
 import { joinTexts, printText, type UserText } from '../../core/phrase.js';
 import { retryWhileHeld } from '../../node/disk/heldFiles.js';
 import { fsyncFolderSync } from '../../node/disk/durable.js';
-import { toFileError } from '../../node/disk/faults.js';
-import { importBundle, writeBundle } from '../../sync/bundle.js';
+import { ignoringSystemErrors, toFileError } from '../../node/disk/faults.js';
+import { readBytes, withOpenFile } from '../../node/disk/readFile.js';
+import { importBundle, isOfKind, magicLineOf, writeBundle } from '../../sync/bundle.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Chunk } from '../../sync/session/store.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
@@ -39,8 +48,8 @@ export interface BundleFileResult extends WithOldVersionsLeftOut {
 }
 
 /**
- * Throws `not_found` for an unknown remote, and `disk_full` or another error if it can't write the
- * file.
+ * Throws `not_found` for an unknown remote, `exists` for a file that is no bundle, and `disk_full` or
+ * another error if it can't write the file.
  */
 export async function writeBundleFile(
   context: Context,
@@ -50,6 +59,7 @@ export async function writeBundleFile(
   const repository = await openCurrentRepository(context);
   const { replica } = repository;
   const file = resolveTyped(context.cwd, name);
+  checkReplaceable(file, 'bundle');
   const memory = remote === null ? null : await loadRemoteState(replica.ports.storage, remote);
   if (remote !== null && memory === null) {
     throw new WnError('not_found', `this copy doesn’t know yet what ${remote} holds`, {
@@ -67,13 +77,35 @@ export async function writeBundleFile(
 }
 
 /**
+ * Throws `exists` if writing to `file` would destroy anything but an older file of this kind. One slip
+ * of the shell's completion could otherwise cost the recovery key. An empty file, as `mktemp` makes it,
+ * has nothing to lose.
+ */
+export function checkReplaceable(file: string, kind: 'bundle' | 'backup'): void {
+  try {
+    const stat = statSync(file, { throwIfNoEntry: false });
+    if (stat === undefined || !(stat.isFile() || stat.isBlockDevice())) return;
+    const start = withOpenFile(file, 'r', (fd) => readBytes(fd, 0, magicLineOf(kind).byteLength));
+    if (start.byteLength === 0 || isOfKind(start, kind)) return;
+  } catch (error) {
+    throw toFileError(error, file);
+  }
+  throw notReplacedError(`${file} exists already, and is not a ${kind}`);
+}
+
+export function notReplacedError(message: string): WnError {
+  return new WnError('exists', message, { safe: 'nothing was written', hint: 'name another file' });
+}
+
+/**
  * Writes a file atomically, readable by its owner only. Writes to a pipe or device directly.
  * Returns the number of bytes written. Throws `not_found` if its folder is missing.
  */
 export async function writeStreamAtomically(
-  file: string,
+  name: string,
   parts: AsyncIterable<Uint8Array>,
 ): Promise<number> {
+  const file = fileBehindLink(name);
   const folder = dirname(file);
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) {
     throw new WnError('not_found', `there is no folder ${folder}`, {
@@ -99,6 +131,15 @@ export async function writeStreamAtomically(
     rmSync(partial, { force: true });
     throw toFileError(error, file);
   }
+}
+
+/** The rename would otherwise replace the link itself, even if that is `/dev/stdout`. */
+export function fileBehindLink(name: string): string {
+  const isLink = ignoringSystemErrors(() => lstatSync(name))?.isSymbolicLink() === true;
+  if (!isLink) return name;
+  const target = ignoringSystemErrors(() => statSync(name));
+  if (!target) throw notReplacedError(`${name} is a link to a file that is missing`);
+  return target.isFile() ? realpathSync(name) : name;
 }
 
 export interface UnbundleResult extends WithRefusedCommits {

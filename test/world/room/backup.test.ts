@@ -45,7 +45,7 @@ describe('a backup of a copy without old versions', () => {
         const { ben, disk, commits, unplug } = await smallLaptop(world, source);
         const file = join(world.root, 'backup');
         const before = disk.freeBytes;
-        assert.ok((await ben.ok('bundle', file)).bytes > 16 * MB);
+        assert.ok((await ben.ok('bundle', join(world.root, 'bundle'))).bytes > 16 * MB);
         assert.ok(before - disk.freeBytes < 200_000);
         disk.fill(MB);
         await ben.ok('backup', file);
