@@ -1,6 +1,7 @@
 /**
  * Protects workspaces inside a Git work tree. When the user switches branches, Git rewrites and
- * removes files. Unattended commits stop then, so that other members don't get those changes.
+ * removes files. Unattended commits stop then, and a commit at a terminal asks, so that other members
+ * don't get those changes by accident.
  */
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
@@ -9,6 +10,7 @@ import { say } from '../../core/phrase.js';
 import { readText } from '../../node/disk/readFile.js';
 import { gitOutputOrNull, gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { CommitOutcome, CommitOptions, WorkCopy } from '../../tree/commit/workCopy.js';
+import { messageLine, type Context } from '../workspace/context.js';
 import { notingHeldBackCommit } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
 import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
@@ -41,21 +43,55 @@ async function commitOnNotedBranch(
   by: Committer,
 ): Promise<CommitOutcome> {
   const { unattended, force, under } = options;
-  const top = gitWorkTreeRoot(repository.location.root);
-  const git = top === null ? null : gitFolder(top);
-  if (top === null || git === null) return by.commit(options);
-  const head = headOf(top, git);
-  const { storage } = repository.replica.ports;
-  const bytes = await storage.read(NOTED);
-  const noted = bytes === null ? null : Buffer.from(bytes).toString('utf8');
-  const isSame = noted === head;
-  if (!isSame && noted !== null && unattended === true && force !== true) {
-    const switched = wasRenamed(top, noted, head) ? null : await findSwitch(repository, head);
+  const moved = await movedHead(repository);
+  if (moved === null) return by.commit(options);
+  if (unattended === true && force !== true) {
+    const switched = await findSwitch(repository, moved);
     if (switched !== null) return commitBesideSwitch(switched, options, by);
   }
   const committed = await by.commit(options);
-  if (!isSame && under === undefined) await storage.replace(NOTED, utf8(head));
+  if (under === undefined) await repository.replica.ports.storage.replace(NOTED, utf8(moved.head));
   return committed;
+}
+
+/**
+ * Asks at a terminal if the commit would take files that a switch may have changed. Call it before
+ * other questions about those files. Throws `mass_change` unless the user agrees.
+ */
+export async function confirmBranchSwitch(
+  context: Context,
+  repository: Repository,
+  under?: readonly string[],
+): Promise<void> {
+  const moved = context.interactive ? await movedHead(repository) : null;
+  const switched = moved && (await findSwitch(repository, moved, under));
+  if (switched === null) return;
+  const { branch, message, byGit } = switched;
+  const several = `Git has switched to ${branch}, and ${byGit.length} files changed, such as ${byGit[0]}`;
+  await context.stderr.write(
+    messageLine(context.stderr, `${byGit.length > 1 ? several : message}.`),
+  );
+  const question = { text: 'Commit these changes for everybody', flag: '--allow-mass-change' };
+  if (await context.prompter.confirm(context, question)) return;
+  throw switchError(message, 'nothing was committed');
+}
+
+interface MovedHead {
+  /** The top of Git's work tree. */
+  readonly top: string;
+  readonly head: string;
+  readonly noted: string | null;
+}
+
+/** Null outside of a Git work tree, and if HEAD is as it was noted. */
+async function movedHead({ location, replica }: Repository): Promise<MovedHead | null> {
+  const top = gitWorkTreeRoot(location.root);
+  const git = top === null ? null : gitFolder(top);
+  if (top === null || git === null) return null;
+  const head = headOf(top, git);
+  const bytes = await replica.ports.storage.read(NOTED);
+  const noted = bytes === null ? null : Buffer.from(bytes).toString('utf8');
+  return noted === head ? null : { top, head, noted };
 }
 
 /** The content of HEAD in repositories that store refs in a table (git-refs, reftable). */
@@ -91,6 +127,7 @@ function wasRenamed(top: string, noted: string, head: string): boolean {
 }
 
 interface BranchSwitch {
+  readonly branch: string;
   readonly message: string;
   readonly byGit: readonly string[];
   readonly byUser: readonly string[];
@@ -102,15 +139,19 @@ interface BranchSwitch {
  */
 async function findSwitch(
   { work, location }: Repository,
-  head: string,
+  { top, head, noted }: MovedHead,
+  under?: readonly string[],
 ): Promise<BranchSwitch | null> {
-  const { changes } = await work.status();
+  if (noted === null || wasRenamed(top, noted, head)) return null;
+  const { changes } = await work.status(under);
   if (changes.length === 0) return null;
   const listed = gitOutputOrNull(location.root, ['ls-files', '-z']);
   const gits = listed === null ? null : new Set(listed.split('\0'));
   const isGits = ({ path, change }: UncommittedChange): boolean =>
     change === 'deleted' || gits === null || gits.has(path);
-  const first = changes.find((each) => each.change !== 'added' && isGits(each));
+  const first =
+    changes.find((each) => each.change !== 'added' && isGits(each)) ??
+    changes.find(({ path }) => gits?.has(path) === true);
   if (first === undefined) return null;
   // A commit of a folder would take Git's files in it, too. A move may come from a file of Git's.
   const folders = new Set(changes.map(({ path }) => parentPath(path)));
@@ -118,10 +159,17 @@ async function findSwitch(
   const waits = (each: UncommittedChange): boolean => isGits(each) || each.change === 'moved';
   const branch = head.replace(/^ref: refs\/heads\//, '');
   return {
+    branch,
     message: `Git has switched to ${branch}, and ${first.path} changed`,
     byGit: files.filter(waits).map(({ path }) => path),
     byUser: files.filter((each) => !waits(each)).map(({ path }) => path),
   };
+}
+
+function switchError(message: string, done: string): WnError {
+  return new WnError('mass_change', message, {
+    hint: say`${done}; switch back, or commit these changes for everybody: ${CONFIRM_MASS_CHANGE}`,
+  });
 }
 
 async function commitBesideSwitch(
@@ -129,13 +177,9 @@ async function commitBesideSwitch(
   options: CommitOptions,
   by: Committer,
 ): Promise<CommitOutcome> {
-  const errorAfter = (done: string): WnError =>
-    new WnError('mass_change', message, {
-      hint: say`${done}; switch back, or commit these changes for everybody: ${CONFIRM_MASS_CHANGE}`,
-    });
-  if (options.automatic !== true) throw errorAfter('nothing was committed');
+  if (options.automatic !== true) throw switchError(message, 'nothing was committed');
   const under = byUser.filter((path) => matchesPathFilter(path, options.under));
-  const error = errorAfter('only your other changes were committed');
+  const error = switchError(message, 'only your other changes were committed');
   return {
     ...(await by.commit({ ...options, under })),
     heldBack: { cause: 'branch', error, paths: byGit },

@@ -7,7 +7,7 @@ import { readPrivateRecord } from '../../tree/private/record.js';
 import type { FoundSecret } from '../../tree/scan/secretCheck.js';
 import { explainIgnored } from '../../tree/scan/whyIgnored.js';
 import { statOf } from '../../tree/write/onDisk.js';
-import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
+import { commitUnlessBranchSwitched, confirmBranchSwitch } from '../remotes/gitBranch.js';
 import { untoldNotices } from '../findings/presentNotices.js';
 import { commitCommandResult, type CommitCommandResult } from '../results/committed.js';
 import { mergeNotices } from '../results/notices.js';
@@ -53,6 +53,7 @@ export async function commitFiles(
   let unsynced: readonly string[] = [];
   const forced = (request.forced ?? []).map((path) => repository.path(path));
 
+  if (!force && !allowsMassChange) await confirmBranchSwitch(context, repository, under);
   const options = {
     allowedSecrets: await askAboutSecretsOnDisk(context, repository.own, under, forced),
     ...(force ? {} : await askAboutSaves(context, repository, under, request.strong)),

@@ -12,7 +12,7 @@ import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { chooseRemotes } from './chooseRemotes.js';
 import { askAboutSaves } from './askAboutSaves.js';
 import { confirmCommittedDeletion } from '../workspace/confirmDeletion.js';
-import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
+import { commitUnlessBranchSwitched, confirmBranchSwitch } from '../remotes/gitBranch.js';
 import { newestSentSeq } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
@@ -125,6 +125,7 @@ async function commitAll(
   { message, token, allowsMassChange = false }: NonNullable<SynchroniseOptions['commit']>,
 ): Promise<CommitOutcome> {
   if (context.interactive && !allowsMassChange) {
+    await confirmBranchSwitch(context, repository);
     const { changes, packages } = await repository.own.status();
     await confirmCommittedDeletion(context, repository.replica, changes);
     await confirmPackages(context, repository.replica, packages);

@@ -23,7 +23,7 @@ import { holderName } from '../claims/worktreeClaims.js';
 import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { pushChangesOfFile } from '../remotes/catchUp.js';
-import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
+import { commitUnlessBranchSwitched, confirmBranchSwitch } from '../remotes/gitBranch.js';
 import { assignFields } from '../strong/assignFields.js';
 import { FencedCommitter } from '../strong/fencing.js';
 import type { Context } from '../workspace/context.js';
@@ -108,6 +108,7 @@ export async function closeTask(
   // Before anything is committed, so that a refused note changes nothing.
   if (!takesSecrets)
     refuseUncommittedSecret(own, { path, pieces: () => [utf8(`${note}\n${status}`)] });
+  await confirmBranchSwitch(context, repository);
   const allowedSecrets = await askAboutSecretsOnDisk(context, own);
   replica.author.tokens = token === null ? [] : [token];
   const commit = {

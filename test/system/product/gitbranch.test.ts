@@ -46,6 +46,7 @@ describe('in a Git work tree', function () {
 
   for (const [what, change] of [
     ['rewrites', () => desk.write('both.md', 'of the topic\n')],
+    ['adds', () => (desk.write('new.md', 'of the topic\n'), git('add', 'new.md'))],
     ['removes', () => desk.remove('gone.md')],
   ] as const) {
     it(`a switch that ${what} a file stops commits that nobody watches`, async () => {
@@ -126,6 +127,50 @@ describe('in a Git work tree', function () {
     git('switch', '-q', 'topic');
     desk.write('both.md', 'of the other\n');
     await expectStopped('commit');
+  });
+
+  describe('at a terminal', () => {
+    let asked: string[];
+
+    function answering(answer: boolean): void {
+      asked = [];
+      const confirm = async (_, { text }) => (asked.push(text), answer);
+      const context = Machine.prototype.context.bind(desk);
+      desk.interactive = true;
+      desk.context = (more) => context({ prompter: { ...context().prompter, confirm }, ...more });
+    }
+
+    beforeEach(async () => {
+      desk.write('task.md', '---\nstatus: open\n---\nDo it.\n');
+      await switched();
+      desk.write('both.md', 'of the topic\n');
+    });
+
+    for (const line of ['commit', 'commit both.md', 'commit .', 'sync -m work', 'close task.md']) {
+      it(`wn ${line} asks, and commits nothing after a no`, async () => {
+        answering(false);
+        await expectStopped(...line.split(' '));
+        assert.deepEqual(asked, ['Commit these changes for everybody']);
+        assert.equal((await desk.ok('status')).changes.length, 1);
+      });
+    }
+
+    it('a yes counts until the next switch', async () => {
+      answering(true);
+      assert.match((await desk.run('commit')).notices, /switched to topic, and both.md changed/);
+      desk.write('both.md', 'and on\n');
+      await desk.ok('commit');
+      assert.equal(asked.length, 1);
+      assert.equal((await desk.ok('status')).clean, true);
+    });
+
+    it('a file that Git does not know needs no question, and neither does the hint', async () => {
+      answering(false);
+      desk.write('own.md', 'edited\n');
+      assert.notEqual((await desk.ok('commit', 'own.md')).commit, null);
+      assert.notEqual((await desk.ok('commit', '--allow-mass-change')).commit, null);
+      assert.deepEqual(asked, []);
+    });
   });
 
   it('what Git does not know is committed on any branch', async () => {
