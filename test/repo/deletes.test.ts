@@ -13,6 +13,7 @@ import { overrule } from '../simulation/judgement.js';
 import { Ledger } from '../simulation/ledger.js';
 import { itemsBelow } from '../simulation/user.js';
 import { checkScratch } from '../simulation/verdicts.js';
+import { checkReplay } from '../simulation/replay.js';
 import { World } from '../simulation/world.js';
 import { rounds } from '../support/seed.js';
 import { varyThresholds } from '../support/thresholds.js';
@@ -107,6 +108,7 @@ describe('deletes of folders', function () {
           hash,
           `at step ${step}`,
         );
+      checkReplay(world.first.replica);
     });
 
     it(`count as far as they and what undid them live (seed ${seed})`, async () => {
@@ -126,6 +128,7 @@ describe('deletes of folders', function () {
         });
         await checkScratch(first, voided);
       }
+      checkReplay(replica);
     });
   }
 });

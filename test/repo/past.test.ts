@@ -14,6 +14,7 @@ import { settle } from '../simulation/agreement.js';
 import { takeStep } from '../simulation/converge.js';
 import type { Device } from '../simulation/device.js';
 import { Ledger } from '../simulation/ledger.js';
+import { checkReplay } from '../simulation/replay.js';
 import { User } from '../simulation/user.js';
 import { World } from '../simulation/world.js';
 import { firstSeeds } from '../support/seed.js';
@@ -64,6 +65,7 @@ describe('repo/past', function () {
           );
         }
       }
+      checkReplay(world.first.replica);
     });
   }
 

@@ -2,12 +2,18 @@
 import assert from 'node:assert/strict';
 import { timeline } from '../../src/app/results/timeline.js';
 import { AUTOSAVE_MESSAGE } from '../../src/repo/history/autosave.js';
-import { frontierNow, type Frontier } from '../../src/repo/history/frontier.js';
+import {
+  commitsNewestFirst,
+  frontierAtTime,
+  frontierNow,
+  type Frontier,
+} from '../../src/repo/history/frontier.js';
 import {
   currentStateOf,
   possiblyDifferingNodes,
   stateAtFrontier,
 } from '../../src/repo/past/past.js';
+import { Replay } from '../../src/repo/past/replay.js';
 import type { Replica } from '../../src/repo/replica.js';
 import { World } from '../simulation/world.js';
 
@@ -63,5 +69,41 @@ describe('the past behind many autosaves', () => {
       [SAVES, SAVES],
     );
     assert.equal(read.size, saves.length - RUNS);
+  });
+});
+
+describe('a replay of a history in which a name is used again and again', () => {
+  async function readsOfReplay(rounds: number): Promise<number> {
+    const { first: ann } = await World.begin(1, 1);
+    for (let n = 0; n < rounds; n++) {
+      ann.files.save('inbox/new.txt', Buffer.from(`Letter ${n}.`));
+      ann.files.save(`kept${n}.txt`, Buffer.from(`Note ${n}.`));
+      await ann.work.commit({ message: 'add' });
+      ann.files.rm('inbox');
+      await ann.work.commit({ message: 'remove' });
+    }
+    const { history, tables } = ann.replica;
+    let reads = 0;
+    const overlay = tables.overlay.bind(tables);
+    tables.overlay = () => {
+      const past = overlay();
+      const get = past.get.bind(past);
+      past.get = (at) => (reads++, get(at));
+      return past;
+    };
+    const replay = new Replay(ann.replica);
+    for (const { record } of [...commitsNewestFirst(history, frontierNow(history))].reverse())
+      replay.goTo({
+        frontier: frontierAtTime(history, record.hlc),
+        time: record.hlc,
+        strong: null,
+      });
+    return reads;
+  }
+
+  it('reads the index in proportion to the commits', async () => {
+    const [few, many] = [await readsOfReplay(10), await readsOfReplay(40)];
+    // Growth with the square would give 16 times as many.
+    assert.ok(many < 8 * few, `${many} reads for four times the commits, which took ${few}`);
   });
 });

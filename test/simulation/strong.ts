@@ -24,6 +24,7 @@ import { parseAssignment } from '../../src/tree/fields/assignments.js';
 import { dump, pairs } from './agreement.js';
 import type { Device } from './device.js';
 import { Ledger } from './ledger.js';
+import { checkReplay } from './replay.js';
 import { User } from './user.js';
 import { World } from './world.js';
 import { reindexReplica } from '../../src/repo/openReplica.js';
@@ -226,6 +227,7 @@ async function check({ world, moments }: Run): Promise<void> {
       assert.equal(view.hash(), hash, `${device.name} on what ${by} saw after step ${step}`);
     }
   }
+  checkReplay(world.first.replica);
 }
 
 /**

@@ -15,6 +15,7 @@ import type { Device } from './device.js';
 import { openOverruled, overrule } from './judgement.js';
 import { Ledger, tokensOf } from './ledger.js';
 import { User, type UserWish } from './user.js';
+import { checkReplay } from './replay.js';
 import { World } from './world.js';
 import { reindexReplica } from '../../src/repo/openReplica.js';
 
@@ -120,6 +121,7 @@ export async function checkVerdicts(world: World, voided: Voided): Promise<void>
   for (const device of world.devices) {
     await checkAtRest(device);
     await checkScratch(device, voided.get(device) ?? new Set());
+    checkReplay(device.replica);
   }
   for (const other of others) {
     const pair: string = `${first.name} and ${other.name}`;

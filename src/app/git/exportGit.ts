@@ -1,18 +1,13 @@
 /** Writes a workspace's files with their history to a new Git repository. */
 import { chmodSync } from 'node:fs';
-import { nonEmpty, slicesOf } from '../../core/collections.js';
+import { nonEmpty } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { FOLDER_MODE } from '../../node/disk/durable.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
-import { commitsBeyond, frontierAtTime } from '../../repo/history/api.js';
-import {
-  nodeOpsInCommits,
-  possiblyDifferingNodes,
-  stateAtMoment,
-  type StateAtMoment,
-} from '../../repo/past/api.js';
+import { frontierAtTime } from '../../repo/history/api.js';
+import { Replay, type FoldedState, type ReplayedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { listTags, isTagCommit, type Tag } from '../../repo/tags/api.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -33,15 +28,10 @@ import { oldVersionsNotHere } from '../../repo/upkeep/api.js';
 import { fetchBlobsOrThrow } from '../remotes/oldVersions.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 
-/** The most Git commits that an export writes by default. It squashes a longer history to fit. */
-const GIT_EXPORTED_COMMITS_MAX = 500;
-
 export interface GitExportResult extends WithOldVersionsLeftOut {
   readonly folder: string;
   /** Commits that changed files. */
   readonly commits: number;
-  /** Present if several commits in a row made one Git commit: how many did, and of how many in all. */
-  readonly joined?: { readonly each: number; readonly of: number };
   /** Absent if there are none. */
   readonly tags?: readonly string[];
   /** Tags whose files this copy can't compute, or whose name Git can't have beside another one. */
@@ -66,7 +56,6 @@ export async function exportGit(
   context: Context,
   repository: Repository,
   name: string,
-  { keepsEach = false } = {},
 ): Promise<GitExportResult> {
   const [{ env, cwd }, { replica }] = [context, repository];
   const folder = resolveTyped(cwd, name);
@@ -79,9 +68,7 @@ export async function exportGit(
   const all = listTags(replica);
   const tags = await replica.progress.interruptible(() => exportableTags(replica, all));
   const script = new FastImportScript(replica, closeFolder);
-  const steps = listSteps(replica);
-  const groupSize = keepsEach ? 1 : Math.ceil(steps.length / GIT_EXPORTED_COMMITS_MAX);
-  const input = script.commands(squash(steps, groupSize), tags);
+  const input = script.commands(listSteps(replica), tags);
   await runGit(['-C', folder, 'fast-import', '--quiet'], env, input);
   if (script.commits > 0) await runGit(['-C', folder, 'checkout', '-q', BRANCH], env);
   const names = new Set(tags.map(({ tag }) => tag.name));
@@ -89,7 +76,6 @@ export async function exportGit(
   return {
     folder,
     commits: script.commits,
-    ...(groupSize > 1 && { joined: { each: groupSize, of: steps.length } }),
     ...nonEmpty({ tags: [...names].sort(), tagsLeftOut }),
     ...(await withOldVersionsLeftOut(replica)),
   };
@@ -130,15 +116,14 @@ class FastImportScript {
     tags: readonly ExportedTag[],
   ): AsyncGenerator<string | Uint8Array> {
     const { replica } = this;
-    let before: StateAtMoment | null = null;
+    const replay = new Replay(replica);
     const waiting = tags.toReversed();
     for (const [index, { time, strong, author, message }] of steps.entries()) {
       await replica.progress.step('exporting', index, steps.length);
       while ((waiting.at(-1)?.time ?? time) < time) yield* this.commandsForTag(waiting.pop()!.tag);
       const frontier = frontierAtTime(replica.history, time);
-      const now = await stateAtMoment(replica, { frontier, time, strong });
-      const changes = this.changesBetween(before, now, this.files);
-      before = now;
+      const { state, changed } = replay.goTo({ frontier, time, strong });
+      const changes = this.changesTo(state, this.files, changed);
       if (changes.length === 0) continue;
       this.commits++;
       yield `commit refs/heads/${BRANCH}\ncommitter ${signatureOf(author, time)}`;
@@ -156,7 +141,7 @@ class FastImportScript {
   private *commandsForTag(tag: Tag): Generator<string | Uint8Array> {
     const { replica } = this;
     const signature = signatureOf(deviceLabel(replica, tag.author), tag.hlc);
-    const changes = this.changesBetween(null, openTag(replica, tag).state, new Map(this.files));
+    const changes = this.changesTo(openTag(replica, tag).state, new Map(this.files), null);
     const isOnBranch = this.commits > 0 && changes.length === 0;
     if (!isOnBranch) {
       yield `commit refs/tags/${tag.name}\nmark :1\ncommitter ${signature}`;
@@ -169,19 +154,17 @@ class FastImportScript {
     yield* data(Buffer.from(messageOf(replica, tag.ref) ?? ''));
   }
 
-  /** `files` holds the files of `before` by path. This method updates it to `now`. */
-  private changesBetween(
-    before: StateAtMoment | null,
-    now: StateAtMoment,
+  /** Updates `files` to `now`. Looks at all files, unless `only` says what may have changed. */
+  private changesTo(
+    now: FoldedState,
     files: Map<string, ExportedFile>,
+    only: ReplayedState['changed'],
   ): readonly Iterable<string | Uint8Array>[] {
-    const { replica } = this;
-    const touched = before === null ? null : possiblyDifferingNodes(replica, before, now);
     const written = (entry: ViewEntry): readonly Iterable<string | Uint8Array>[] => {
       const { path, node } = entry;
       const known = files.get(path);
-      const isSame = known?.node === node && touched !== null;
-      if (isSame && !entry.united.some((each) => touched.has(each))) return [];
+      const isSame = known?.node === node && only !== null;
+      if (isSame && !entry.united.some((each) => only.nodes.has(each))) return [];
       const shown = renderNode(now, node, path);
       if (shown !== null && shown.type !== 'symlink' && shown.isPrivate) this.onPrivate();
       if (shown === null || shown.type === 'folder') return [];
@@ -193,15 +176,13 @@ class FastImportScript {
       const bytes = isLink ? data(Buffer.from(shown.target)) : dataInPieces(shown);
       return [[`M ${mode} inline ${quoted(path)}\n`], bytes];
     };
-    if (before !== null && touched !== null && keepsPaths(replica, before, now)) {
-      return [...touched].flatMap((node) => {
-        const entry = now.view.entryOf(node);
-        return entry === null ? [] : written(entry);
-      });
-    }
-    const entries = [...now.view.walk()];
-    const paths = new Set(entries.flatMap(({ path, type }) => (type === 'folder' ? [] : path)));
-    const gone = [...files.keys()].filter((path) => !paths.has(path));
+    const entries = (
+      only?.paths.flatMap((path) => now.view.entry(path) ?? []) ?? [...now.view.walk()]
+    ).filter(({ type }) => type !== 'folder');
+    const present = new Set(entries.map(({ path }) => path));
+    const gone = (only?.paths ?? [...files.keys()]).filter(
+      (path) => files.has(path) && !present.has(path),
+    );
     for (const path of gone) files.delete(path);
     return [...gone.map((path) => [`D ${quoted(path)}\n`]), ...entries.flatMap(written)];
   }
@@ -209,18 +190,6 @@ class FastImportScript {
 
 function signatureOf(name: string, time: Hlc): string {
   return `${name.replace(/[<>\n]/g, ' ')} <> ${Math.floor(hlcMs(time) / 1_000)} +0000\n`;
-}
-
-/**
- * Squashes consecutive commits of a long history. Computing one past state takes time in proportion
- * to the history, so exporting every commit is slow.
- */
-function squash(steps: readonly ExportStep[], size: number): readonly ExportStep[] {
-  if (size <= 1) return steps;
-  return slicesOf(steps, size).map((group) => {
-    const messages = group.map(({ message }) => message).filter((message) => message !== '');
-    return { ...group.at(-1)!, message: messages.join('\n\n') };
-  });
 }
 
 function listSteps(replica: Replica): readonly ExportStep[] {
@@ -237,16 +206,6 @@ function listSteps(replica: Replica): readonly ExportStep[] {
     const author = deviceLabel(replica, replica.history.log(listed.log)?.dev ?? '');
     return [{ time: record.hlc, strong: null, author, message: messageOf(replica, listed) ?? '' }];
   });
-}
-
-/** Whether only texts and fields have changed, so that the other files needn't be looked at. */
-function keepsPaths(replica: Replica, before: StateAtMoment, now: StateAtMoment): boolean {
-  if (before.strongIndex !== now.strongIndex) return false;
-  const commits = commitsBeyond(replica.history, now.frontier, before.frontier);
-  for (const { op } of nodeOpsInCommits(replica, commits)) {
-    if (op.op !== 'text' && op.op !== 'field') return false;
-  }
-  return true;
 }
 
 function data(bytes: Uint8Array): readonly (string | Uint8Array)[] {

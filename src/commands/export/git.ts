@@ -15,31 +15,23 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   static override readonly description =
     'Each commit that changed files becomes a Git commit, with its time, its message and the name of ' +
     'its device. They stand in one line, the oldest first. The last one has your files as of the ' +
-    "last commit here. In a history of more than 500 commits, several in a row make one, unless you add --each. Tags become Git tags. Nothing changes here.\n\nGit's repository is separate from then on. This needs " +
+    "last commit here. Tags become Git tags. Nothing changes here.\n\nGit's repository is separate from then on. This needs " +
     'the program git.';
   static override readonly args = {
     folder: Args.string({ required: true, description: 'A new or empty folder.' }),
   };
   static override readonly flags = {
-    each: Flags.boolean({ description: 'Keep each commit of a long history, which takes longer.' }),
+    // Scripts for 0.9.0 pass it.
+    each: Flags.boolean({ hidden: true }),
   };
   static override readonly examples = ['wn export git ~/code/notes'];
   static override readonly reports = true;
-  static override readonly result =
-    '{folder, commits, joined?: {each, of}, tags?, tagsLeftOut?, oldVersionsLeftOut?}';
+  static override readonly result = '{folder, commits, tags?, tagsLeftOut?, oldVersionsLeftOut?}';
 
   protected async execute(): Promise<Outcome<GitExportResult>> {
     checkIsFolder(this.args.folder);
     const repository = await this.flushedRepository();
-    const result = await exportGit(this.context, repository, this.args.folder, {
-      keepsEach: this.flags.each,
-    });
-    if (result.joined !== undefined) {
-      const { each, of } = result.joined;
-      await this.notice(
-        say`the history has ${of} commits, so wn joined every ${each} into one; to keep each, export to a new folder: ${wn('export git', ['FOLDER'], { each: true })}`,
-      );
-    }
+    const result = await exportGit(this.context, repository, this.args.folder);
     return partlyIf(result, whatIsMissing(result, await omittedContentsText(repository.replica)));
   }
 

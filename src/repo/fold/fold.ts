@@ -69,7 +69,7 @@ const NODES_CACHED_MIN = 512;
 const PART_NODES_KEPT_MAX = 16;
 const UNSAVED_MAX = { nodes: 512, bytes: 512 * 1024, partBytes: 4 * 1024 * 1024 } as const;
 
-interface StoredOp extends NodeOp {
+export interface StoredOp extends NodeOp {
   readonly live: boolean;
 }
 
@@ -167,11 +167,7 @@ export class Fold {
         this.refold(node);
         continue;
       }
-      const { offset } = stamped;
-      const after = this.withOp(node, this.node(node), op, stamped.at, at, offset, live, frame);
-      // Moving a folder may cancel another move into or out of this very folder.
-      const { kids } = this.node(node);
-      this.put(node, after.kids === kids ? after : copyNodeWith(after, { kids }));
+      this.applyOp(node, { op, at: stamped.at, ref: at, index: stamped.offset, live }, frame);
     }
     for (const { bytes } of commit.header.groups) this.unwrittenBytes += bytes;
     this.referredBytes += frame?.foundBytes ?? 0;
@@ -179,6 +175,14 @@ export class Fold {
     this.lateWork.noteCommit(commit);
     // The next part of a large change is about other files, so these needn't stay decoded.
     if (commit.header.kind === 'part' && this.changed.size > PART_NODES_KEPT_MAX) this.save();
+  }
+
+  protected applyOp(id: NodeId, stored: StoredOp, frame: FrameSearch | null = null): void {
+    const { op, at, ref, index, live } = stored;
+    const after = this.withOp(id, this.node(id), op, at, ref, index, live, frame);
+    // Moving a folder may cancel another move into or out of this very folder.
+    const { kids } = this.node(id);
+    this.put(id, after.kids === kids ? after : copyNodeWith(after, { kids }));
   }
 
   /** True if no op, entry of the strong log or purge has named a worknode. */

@@ -21,4 +21,5 @@ export {
   type Moment,
   type StateAtMoment,
 } from './past.js';
+export { Replay, type ReplayedState } from './replay.js';
 export { hasOpsBeyond } from './pastFold.js';

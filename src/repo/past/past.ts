@@ -264,11 +264,11 @@ export function withVerdictsOf<Of extends ReplicaState>(
   return Object.create(replica, Object.fromEntries(values)) as Of;
 }
 
-function historyAt({ tables, history }: ReplicaState, frontier: Frontier): PastHistory {
+export function historyAt({ tables, history }: ReplicaState, frontier: Frontier): PastHistory {
   return new PastHistory(tables.overlay(), history, frontier);
 }
 
-function stateOf(
+export function stateOf(
   source: ReplicaState,
   fold: OverlayFold,
   beforeListing?: BeforeListing,

@@ -24,7 +24,8 @@ export class PastHistory extends History {
   constructor(
     tables: Tables,
     private readonly present: History,
-    readonly frontier: Frontier,
+    /** Only `AdvancingFold` changes it. */
+    public frontier: Frontier,
   ) {
     super(tables, present.ws, present.store, present.purges);
   }
@@ -87,8 +88,8 @@ export class PastFold extends OverlayFold {
   /** Null while the constructor folds them. */
   private readonly foldedAtStart: ReadonlySet<NodeId> | null = null;
   private readonly rewound = new Set<NodeId>();
-  /** Folders whose children are all in place. */
-  private readonly listed = new Set<NodeId>();
+  /** Folders whose children are all in place, and `FOLDER/NAME` if those with one name are. */
+  private readonly listed = new Set<string>();
   /** For each worknode that was read: whether the strong log has changed it since. */
   private readonly hasLaterEntries = new Map<NodeId, boolean>();
 
@@ -99,7 +100,7 @@ export class PastFold extends OverlayFold {
   constructor(
     replica: ReplicaState,
     past: PastHistory,
-    private readonly strongIndex: number,
+    protected strongIndex: number,
     rejudged: ReadonlySet<NodeId> = new Set(),
     pinned: readonly NodeId[] = [],
   ) {
@@ -125,8 +126,9 @@ export class PastFold extends OverlayFold {
 
   /** Call this before reading a folder's children from the overlay, or those with one name. */
   rewindChildren(folder: NodeId, name?: string): void {
-    if (this.listed.has(folder)) return;
-    if (name === undefined) this.listed.add(folder);
+    const part = name === undefined ? folder : `${folder}/${name}`;
+    if (this.listed.has(folder) || this.listed.has(part)) return;
+    this.listed.add(part);
     for (const id of nodesEverIn(this.replica.tables, folder, name)) {
       if (this.rewound.has(id) || this.mayHaveMoved(id)) this.node(id);
     }

@@ -54,6 +54,29 @@ describe('a Git repository', () => {
     assert.equal(git(from!, 'status', '--short'), '');
   });
 
+  it('goes out with each commit, also with files that lived for one commit', async () => {
+    const out = join(desk.root, 'out');
+    const expected = ['own.md'];
+    for (const change of [
+      () => desk.write('notes/deep/a.md', 'a\n'),
+      () => desk.write('inbox/first.md', 'first\n'),
+      () => desk.remove('inbox'),
+      () => desk.write('inbox', 'now a file\n'),
+      () => desk.rename('notes', 'old'),
+      () => (desk.remove('inbox'), desk.write('inbox/second.md', 'second letter\n')),
+      () => desk.rename('old/deep/a.md', 'a.md'),
+    ]) {
+      change();
+      await desk.ok('commit');
+      expected.push(desk.files().join('\n'));
+    }
+    // Scripts for 0.9.0 pass this flag.
+    await desk.ok('export', 'git', out, '--each');
+    const commits = git(out, 'rev-list', '--reverse', 'HEAD').trim().split('\n');
+    const files = commits.map((id) => git(out, 'ls-tree', '-r', '--name-only', id).trim());
+    assert.deepEqual(files, expected);
+  });
+
   it('gets no link that can lead outside', async () => {
     const [from, to] = [join(desk.root, 'from'), join(desk.root, 'to')];
     execFileSync('git', ['init', '-q', from]);
