@@ -133,7 +133,7 @@ describe('everyday work', function () {
     for (let i = 0; i < 300; i++) a.write(`mass/${i}.md`, `mass ${i}\n`);
     await a.json(['commit']);
     fs.rmSync(join(a.root, 'mass'), { recursive: true });
-    await a.refuses(['commit'], 1, 'mass_change');
+    await a.refuses(['commit'], 3, 'mass_change');
     await a.json(['commit', '--force']);
   });
 

@@ -9,7 +9,7 @@ import { explainIgnored } from '../../tree/scan/whyIgnored.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { commitUnlessBranchSwitched, confirmBranchSwitch } from '../remotes/gitBranch.js';
 import { untoldNotices } from '../findings/presentNotices.js';
-import { commitCommandResult, type CommitCommandResult } from '../results/committed.js';
+import { commitResult, skippedPathsMessage, type CommitCommandResult } from '../results/committed.js';
 import { mergeNotices } from '../results/notices.js';
 import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
@@ -20,7 +20,7 @@ import { askAboutSaves } from './askAboutSaves.js';
 import type { Context } from '../workspace/context.js';
 import { withPendingHints } from '../strong/openCommits.js';
 import type { Repository } from '../workspace/repository.js';
-import type { Outcome } from '../workspace/outcome.js';
+import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { withDisputeHints } from '../../tree/conflicts/disputeHints.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
 import { askAboutSecretsOnDisk } from '../workspace/secretQuestions.js';
@@ -87,10 +87,12 @@ export async function commitFiles(
       disputes,
     ),
   );
-  return commitCommandResult(
+  const result = commitResult(
     { ...committed, refused, ...(remade > 0 && { remade }) },
     mergeNotices({ clashing, secrets: [...secrets.values()], ignored }, untold, { keptBack }),
   );
+  const unmet = ignored.filter(({ path }) => named.includes(path));
+  return partlyIf(result, skippedPathsMessage([...refused, ...unmet], result.unwritten ?? []));
 }
 
 /** A strong commit can still decide such a file, and an ordinary one can close its saves. */

@@ -40,7 +40,7 @@ describe('in a Git work tree', function () {
 
   async function expectStopped(...line: readonly string[]): Promise<void> {
     const { exit, failure } = await desk.run(...line);
-    assert.deepEqual([exit, failure?.code], [1, 'mass_change'], line.join(' '));
+    assert.deepEqual([exit, failure?.code], [3, 'mass_change'], line.join(' '));
     assert.match(failure?.message ?? '', /switched to topic/);
   }
 

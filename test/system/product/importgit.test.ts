@@ -84,7 +84,7 @@ describe('a Git repository', () => {
       fs.symlinkSync(target, join(from, name));
     git(from, 'add', '-A');
     git(from, 'commit', '-qm', 'links');
-    const { refused } = await desk.ok('import', 'git', from, to);
+    const { refused } = await desk.partly('import', 'git', from, to);
     assert.deepEqual(
       refused.map(({ path }) => path),
       ['through', 'up'],
@@ -249,7 +249,7 @@ describe('a Git repository', () => {
     desk.env['GIT_DIR'] = join(theme, '.git');
     const before = [contents(from), contents(theme)];
     const to = join(desk.root, 'to');
-    const { refused } = await desk.ok('import', 'git', from, to);
+    const { refused } = await desk.partly('import', 'git', from, to);
     await desk.ok('-C', to, 'export', 'git', join(desk.root, 'out'));
     assert.deepEqual([contents(from), contents(theme)], before);
     assert.deepEqual(refused, [{ path: 'theme', why: 'it is a submodule' }]);
@@ -274,7 +274,8 @@ describe('a Git repository', () => {
   /** Imports into the folder `name`. Each warning is one line. */
   async function imported(from: string, name = 'to') {
     const to = join(desk.root, name);
-    const result = await desk.ok('import', 'git', from, to);
+    const { result, exit, failure } = await desk.run('import', 'git', from, to);
+    assert.equal(exit, result?.refused.length === 0 ? 0 : 3, failure?.message);
     const lines = (list: unknown): string[] =>
       (list as { path: string; why: string }[]).map(({ path, why }) => `${path}: ${why}`);
     return {
@@ -372,7 +373,7 @@ describe('a Git repository', () => {
     fs.mkdirSync(join(from, '.git/lfs/objects/ab/ab'), { recursive: true });
     fs.writeFileSync(join(from, '.git/lfs/objects/ab/ab', fetched), 'large');
     const to = join(desk.root, 'to');
-    const { refused } = await desk.ok('import', 'git', from, to);
+    const { refused } = await desk.partly('import', 'git', from, to);
     const paths = (refused as readonly { path: string }[]).map(({ path }) => path);
     assert.deepEqual(paths, ['a.log', 'aux.md', 'missing.bin']);
     assert.equal(contents(to)['fetched.bin'], 'large');

@@ -27,6 +27,8 @@ import { recordsIn, textOf, type ImportedTask, type TaskSource } from './exporte
 import { fileStemOf, importedFile, importMarkOf } from './importedFile.js';
 import { resolveTyped } from '../../../node/disk/nativePaths.js';
 import { readAtMost } from '../../../node/disk/readFile.js';
+import type { CommitOptions } from '../../../tree/commit/commitTypes.js';
+import { commitUnlessBranchSwitched, confirmBranchSwitch } from '../../remotes/gitBranch.js';
 
 export interface TaskImportResult {
   readonly folder: string;
@@ -80,13 +82,16 @@ export async function importTasks(
     });
   }
   const committer = committerOf(context, repository, { token: undefined });
-  const saving = { message: 'save changes before an import' };
+  await confirmBranchSwitch(context, repository, under.under);
+  const saving = { message: 'save changes before an import', unattended: !context.interactive };
+  const save = (options: Partial<CommitOptions>) =>
+    commitUnlessBranchSwitched(repository, { ...saving, ...options }, committer);
   const usualPath = ({ id }: ImportedTask): string => joinPath(folder, `${fileStemOf(id)}.md`);
   // Only the history says where a renamed file is. Without its rename, the task would get a second file.
   const isMissing = (path: string): boolean =>
     replica.view.entry(path) !== null && work.dir.stat(path) === null;
   if (tasks.map(usualPath).some(isMissing))
-    await committer.commit({ ...saving, ...(folder && { under: [folder] }), movesOnly: true });
+    await save({ ...(folder && { under: [folder] }), movesOnly: true });
   const former = new FormerPaths(replica);
   const pathOf = (task: ImportedTask): string => {
     const path = usualPath(task);
@@ -107,7 +112,7 @@ export async function importTasks(
   );
   const replaced = existing.flatMap(({ path, kind }) => (kind === 'unchanged' ? [] : path));
   if (replaced.length > 0)
-    await committer.commit({ ...saving, ...under, only: withFolders(replaced) });
+    await save({ ...under, only: withFolders(replaced) });
   const changes = located.flatMap(({ task, path }) =>
     orRefuse(task.where, refused, () => planChange(repository, task, path)),
   );
