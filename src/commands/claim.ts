@@ -46,7 +46,9 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'anchor of an earlier version.\n\n' +
     'When the command ends, wn sends its commits and then releases the claim. If they can’t be ' +
     'sent, the claim stays until it expires, and wn exits with 13 even if the command succeeded. ' +
-    'wn warns about uncommitted changes, which aren’t sent.\n\n' +
+    'Uncommitted changes aren’t sent, and wn names them. If the command leaves one at or below the ' +
+    'claimed path, you keep the claim until you release it or it expires. wn then exits with 3, ' +
+    'unless the command has failed.\n\n' +
     'With --commit, wn first commits what the command has changed, even if the command failed or ' +
     'was interrupted. Your earlier edits of other files stay uncommitted. If wn leaves out a ' +
     'file, such as a new one that looks like a key, it names the file and exits with 3. If it ' +

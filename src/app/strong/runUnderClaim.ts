@@ -1,19 +1,32 @@
 /** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
 import { join } from 'node:path';
-import { orNull, WnError, rethrowIfBug, type ExitCode } from '../../core/errors.js';
+import { WnError, rethrowIfBug, type ExitCode } from '../../core/errors.js';
 import { shell, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { variablesOfClaim } from '../claims/token.js';
 import type { ConsensusClient } from '../group/client.js';
 import { wasClaimEndedByThisDevice } from '../group/events.js';
-import { entryOfToken } from '../group/requests/claimsHere.js';
+import { entryOfToken, nodeOfToken } from '../group/requests/claimsHere.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
-import { notice, type Context } from '../workspace/context.js';
+import { notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { interruptedError, toWnError } from '../workspace/failure.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
-import { releasingOnFailure, renewClaim, type ClaimResult } from '../claims/claims.js';
+import {
+  changedPathsOf,
+  ClaimedChanges,
+  fingerprint,
+  handInHint,
+  type UncommittedFile,
+} from '../claims/claimedChanges.js';
+import {
+  releasingOnFailure,
+  renewClaim,
+  requireClaimedNode,
+  type ClaimResult,
+} from '../claims/claims.js';
 import type { Repository } from '../workspace/repository.js';
 import { GuardedCommand } from '../workspace/guardedCommand.js';
 import {
@@ -38,7 +51,8 @@ import { isPrivateNode } from '../../tree/text/renderFile.js';
  * Returns the command's own exit code. However the command ends, its commits are sent before the
  * claim is released. With a `message`, its changes are committed first. Throws `fenced` if the claim
  * was lost. If the command succeeded, throws `no_quorum` if its commits couldn't be sent, and
- * `partly` if some of its changes couldn't be committed. `isCommit` says that the command is `wn commit`.
+ * `partly` if its change of the claimed path isn't committed, or the commit has left something out.
+ * `isCommit` says that the command is `wn commit`.
  */
 export async function runUnderClaim(
   group: ConsensusClient,
@@ -55,7 +69,10 @@ export async function runUnderClaim(
   await releasingOnFailure(group, held.claimed, held.timeoutMs, (node) =>
     checkHoldersFiles(group, node, inTheWay),
   );
-  const ending = new ClaimEnding(group, held, uncommitted);
+  const node = await requireClaimedNode(group, token, held.timeoutMs);
+  const claimedChanges = new ClaimedChanges(repository, node, path);
+  await claimedChanges.noteEarlierEdits();
+  const ending = new ClaimEnding(group, held, uncommitted, claimedChanges);
   const entry = entryOfToken(replica, token);
   const kept: KeptClaim = {
     async renew(timeoutMs) {
@@ -70,7 +87,7 @@ export async function runUnderClaim(
   const { exit, releaseFault } = await runWhileKept(context, kept, held, {
     command,
     variables: { ...variablesOfClaim(replica.ws, token), WN_TASK: task },
-    afterRelease: () => ending.warnOfUncommitted(),
+    afterRelease: (hasSucceeded) => ending.warnOfUncommitted(hasSucceeded),
   });
   if (exit === 0) ending.checkHandedIn(releaseFault);
   return commandEnding(held, command, exit);
@@ -88,7 +105,7 @@ async function filesOfRepeatedCommit(repository: Repository): Promise<readonly s
 interface CommandUnderClaim {
   readonly command: readonly string[];
   readonly variables: Readonly<Record<string, string>>;
-  readonly afterRelease?: () => Promise<void>;
+  readonly afterRelease?: (hasSucceeded: boolean) => Promise<void>;
 }
 
 /** Runs a command while a keeper renews the claim, then releases it. Throws `fenced` or `interrupted`. */
@@ -109,11 +126,15 @@ export async function runWhileKept(
   const running = new GuardedCommand(context, command, variables, { getsSignalsOfWn: true });
   const stop = new CommandStop(context, running, killAfterMsOf(held));
   try {
-    const exit = await running.ended().finally(() => {
+    let exit: ExitCode | undefined;
+    try {
+      exit = await running.ended();
+    } finally {
       giveTerminalBack?.();
       stop.commandEnded();
-      return keeper.end(stop.isRequested).finally(afterRelease);
-    });
+      const hasSucceeded = exit === 0 && !stop.isRequested;
+      await keeper.end(stop.isRequested).finally(() => afterRelease?.(hasSucceeded));
+    }
     if (stop.isRequested) throw interruptedError();
     return { exit, releaseFault: keeper.releaseFault };
   } finally {
@@ -133,23 +154,34 @@ export function commandEnding(
 class ClaimEnding {
   private refused: readonly SkippedPath[] = [];
   private commitFault: WnError | null = null;
+  /** The command's uncommitted changes at or below the claimed path. Null until they are known. */
+  private left: readonly UncommittedFile[] | null = null;
+  private leftFault: WnError | null = null;
 
   constructor(
     private readonly group: ConsensusClient,
     private readonly held: ClaimWithLease,
     /** The fingerprints of the paths that were uncommitted before the command. */
     private readonly before: ReadonlyMap<string, string>,
+    private readonly claimedChanges: ClaimedChanges,
   ) {}
 
-  /** If the commit fails, the claim stays: the next holder would begin with the old files. */
+  /**
+   * The claim stays if the commit fails, or a change of the claimed path is uncommitted: the next
+   * holder would begin with the old files.
+   */
   async commitAndRelease(message: string | null, timeout: number): Promise<void> {
     const { token } = this.held.claimed;
+    const { leaseMs } = this.held;
     try {
       if (message !== null) await this.commit(message, { token, timeout });
     } catch (error) {
       throw (this.commitFault = toWnError(error));
     }
-    await pushAndReleaseClaim(this.group, token, timeout);
+    this.left = await this.claimedChanges.leftByCommand();
+    if (this.left.length === 0) return void (await pushAndReleaseClaim(this.group, token, timeout));
+    // The renewal hands in what is committed, and gives the user a whole lease for the rest.
+    await renewClaim(this.group, token, { leaseMs, timeoutMs: timeout, handsIn: true });
   }
 
   /** Leaves the user's earlier edits of other files alone. */
@@ -178,14 +210,31 @@ class ClaimEnding {
   private readonly hasChanged = (path: string): boolean =>
     this.before.get(path) !== fingerprint(this.group.repository, path);
 
-  async warnOfUncommitted(): Promise<void> {
+  async warnOfUncommitted(hasSucceeded: boolean): Promise<void> {
     const { context, repository } = this.group;
+    const { path: claimed, token } = this.held.claimed;
     repository.replica.catchUp();
     for (const { path, why } of this.refused) await notice(context, say`left out ${path}: ${why}`);
-    const left = await uncommittedWork(repository, this.held.claimed.path, this.hasChanged);
     // The error of a failed commit has the next step.
-    if (left.length > 0 && this.commitFault === null)
-      await notice(context, uncommittedWorkText(left));
+    if (this.commitFault !== null) return;
+    const isClaimed = nodeOfToken(repository.replica, token) !== null;
+    // `commitAndRelease` doesn't run if the claim has ended before the command.
+    const left = this.left ?? (isClaimed ? [] : await this.claimedChanges.leftByCommand());
+    const all = await uncommittedWork(repository, claimed, this.hasChanged);
+    const behind = left.length === 0 ? all : all.filter((path) => !this.hasChanged(path));
+    if (behind.length > 0) await notice(context, uncommittedWorkText(behind));
+    if (left.length === 0) return;
+    const uncommitted = left.map(({ path }) => path);
+    const own = new Set([...uncommitted, ...all.filter(this.hasChanged)]);
+    const hint = handInHint(left, isClaimed ? token : null, this.before.size > 0 ? [...own] : []);
+    const outcome = isClaimed ? 'you keep the claim' : 'the next holder won’t see them';
+    const message = `the command’s changes to ${firstFew(uncommitted)} aren’t committed, so ${outcome}`;
+    // A command that has failed or was stopped keeps its own exit code.
+    if (!hasSucceeded) return warnEvenIfQuiet(context, say`wn: ${message}; ${hint}`);
+    this.leftFault = new WnError('partly', message, {
+      hint: say`don’t repeat the command; ${hint}`,
+      details: { token, uncommitted, refused: this.refused },
+    });
   }
 
   checkHandedIn(releaseFault: WnError | null): void {
@@ -203,6 +252,7 @@ class ClaimEnding {
         cause: commitFault,
       });
     }
+    if (this.leftFault !== null) throw this.leftFault;
     if (releaseFault !== null && hasWorkToHandIn(this.group.repository.replica)) {
       const code = releaseFault.code === 'fenced' ? 'fenced' : 'no_quorum';
       throw new WnError(
@@ -243,17 +293,5 @@ async function fingerprintsOfUncommitted(repository: Repository): Promise<Map<st
 }
 
 async function uncommittedPaths({ work }: Repository): Promise<readonly string[]> {
-  const { changes, refused } = await work.status();
-  return [
-    ...changes.flatMap(({ path, from }) => (from === undefined ? [path] : [from, path])),
-    ...refused.map(({ path }) => path),
-  ];
-}
-
-/** A text that differs after any further change of the path. */
-function fingerprint({ work }: Repository, path: string): string {
-  const stat = orNull(() => work.dir.stat(path));
-  if (stat === null) return 'nothing';
-  if (stat.kind === 'folder') return `folder ${stat.isPrivate}`;
-  return [stat.ino, stat.size, stat.mtimeMs, stat.ctimeMs].join();
+  return changedPathsOf(await work.status());
 }
