@@ -18,6 +18,7 @@ import {
   type SettingName,
   type SettingValue,
 } from '../repo/config/api.js';
+import { defaultForConflicts } from '../tree/hold/heldFiles.js';
 import {
   affectsDelivery,
   checkedLinkPath,
@@ -162,8 +163,13 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
       : (await this.repository()).replica.config;
     const { allowed, description } = SETTINGS[name];
     const set = Object.hasOwn(config.settings, name);
-    const value = isSizeLimit(name) ? sizeLimitOf(config, name) : settingOf(config, name);
-    return { key: name, value, default: defaultOf(config, name), set, allowed, description };
+    const usual =
+      name === 'receive.conflicts'
+        ? defaultForConflicts((await this.repository()).replica)
+        : defaultOf(config, name);
+    const given = set ? settingOf(config, name) : usual;
+    const value = isSizeLimit(name) ? sizeLimitOf(config, name) : given;
+    return { key: name, value, default: usual, set, allowed, description };
   }
 
   /** A null `value` restores the default. */

@@ -1,4 +1,4 @@
-/** Up to three authors change settings at random, and a server with `receive.conflicts hold` receives them. */
+/** Up to three authors change settings at random, and copies that may only read receive them. */
 import assert from 'node:assert/strict';
 import { hashOfFiles } from '../../src/app/workspace/publishedFiles.js';
 import {
@@ -130,12 +130,6 @@ describe('a copy that holds conflicts', () => {
       const world = await World.begin(seed, 2 + (seed % 2));
       const [authors, team] = [[...world.devices], new Team(random)];
       const server = await world.admit(world.first, parseRights('read'));
-      await server.replica.transact(() =>
-        server.replica.configure((config) => ({
-          ...config,
-          settings: { ...config.settings, 'receive.conflicts': 'hold' },
-        })),
-      );
       for (const folder of ['a', 'b']) world.first.files.mkdir(folder);
       for (const path of FILES) {
         const lines = Array.from({ length: 3 }, (_, at) => `key${at}: ${team.word()}\n`);
@@ -164,10 +158,15 @@ describe('a copy that holds conflicts', () => {
       }
       assert.ok(timesHeld > 0, 'this seed never makes the server hold a file');
       await settle(world);
+      const late = await world.admit(world.first, parseRights('read'));
+      await world.sync(late, world.first);
+      team.checkDelivery(new Set(), wordsOf(late), 'a new copy');
+      assert.deepEqual((await late.work.status()).changes, []);
       await team.decide(random.pick(authors));
       await settle(world);
       assert.deepEqual(listConflicts(server.replica), []);
       for (const author of authors) assert.deepEqual(treeOf(server.files), treeOf(author.files));
+      assert.deepEqual(treeOf(late.files), treeOf(server.files));
       link.publish(server);
       assert.deepEqual(link.words, wordsOf(server));
     });

@@ -4,8 +4,6 @@ import type { LogId, NodeId } from '../../core/model/ids.js';
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { FolderList } from '../../node/disk/publishedFolder.js';
-import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
-import { includes } from '../../repo/history/api.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import {
   currentStateOf,
@@ -14,7 +12,12 @@ import {
   type StateAtMoment,
 } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { nodesToHold, openDisputes, type DeliveredFiles } from '../../tree/hold/disputes.js';
+import {
+  filesOfState,
+  nodesToHold,
+  openDisputes,
+  type DeliveredFiles,
+} from '../../tree/hold/disputes.js';
 import { hashOfFiles, listStateFiles, type StateFile } from './publishedFiles.js';
 
 interface StoredMoment {
@@ -94,26 +97,13 @@ export function undisputedState(
 
 function publishedFilesOf(replica: Replica, shown: ShownState): DeliveredFiles {
   const { later = [] } = shown;
-  const state = stateOf(replica, shown, later);
-  const changed = possiblyDifferingNodes(replica, state, currentStateOf(replica));
   const frontiers = new Map(
     later.flatMap((part) => {
       const frontier = new Map(part.frontier);
       return part.nodes.map((node) => [node, frontier] as const);
     }),
   );
-  return {
-    pathOf(node) {
-      const entry = state.view.entryOf(node);
-      return entry?.node === node ? entry.path : null;
-    },
-    nodeAt: (path) => state.view.entry(path)?.node,
-    hasContentOf: (node) => !changed.has(node),
-    commitsLackedBy(node) {
-      const all = Array.from(liveOpLocationsOnNode(replica, node), ({ ref }) => ref);
-      return all.filter((ref) => !includes(frontiers.get(node) ?? state.frontier, ref));
-    },
-  };
+  return filesOfState(replica, stateOf(replica, shown, later), frontiers);
 }
 
 function isInHistory({ history, strong }: Replica, shown: ShownState): boolean {

@@ -27,5 +27,9 @@ export async function writeView(
   await uniteNewNotes(input, signer);
   await uniteEqualLinks(input, signer);
   await findOvertakenEdits(input);
-  return materialise(input, heldFiles(state));
+  const held = heldFiles(state);
+  const added = await held.addMissing(input);
+  if (added === 0) return materialise(input, held);
+  const result = await materialise(input, heldFiles(state));
+  return { ...result, written: result.written + added };
 }

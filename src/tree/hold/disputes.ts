@@ -13,9 +13,15 @@ import {
   commonFrontier,
   includes,
   type CommitRef,
+  type Frontier,
 } from '../../repo/history/api.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
-import { nodeOpsInCommits } from '../../repo/past/api.js';
+import {
+  currentStateOf,
+  nodeOpsInCommits,
+  possiblyDifferingNodes,
+  type StateAtMoment,
+} from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Conflict } from '../conflicts/conflicts.js';
 import { commitsOfConflict } from '../conflicts/conflictSides.js';
@@ -25,6 +31,7 @@ import { parentPath } from '../paths/names.js';
 export interface Dispute {
   /** The path of the conflict. */
   readonly path: string;
+  readonly conflicts: readonly Conflict[];
   readonly nodes: readonly NodeId[];
   readonly commits: readonly CommitRef[];
 }
@@ -37,6 +44,24 @@ export interface DeliveredFiles {
   hasContentOf(node: NodeId): boolean;
   /** The commits whose changes of the worknode the folder lacks. */
   commitsLackedBy(node: NodeId): readonly CommitRef[];
+}
+
+/** The files of an earlier state. `frontiers` has the worknodes that it shows at a later moment. */
+export function filesOfState(
+  replica: Replica,
+  state: StateAtMoment,
+  frontiers: ReadonlyMap<NodeId, Frontier> = new Map(),
+): DeliveredFiles {
+  const changed = possiblyDifferingNodes(replica, state, currentStateOf(replica));
+  return {
+    pathOf: (node) => ownPathOf(state, node),
+    nodeAt: (path) => state.view.entry(path)?.node,
+    hasContentOf: (node) => !changed.has(node),
+    commitsLackedBy(node) {
+      const all = Array.from(liveOpLocationsOnNode(replica, node), ({ ref }) => ref);
+      return all.filter((ref) => !includes(frontiers.get(node) ?? state.frontier, ref));
+    },
+  };
 }
 
 /** Leaves out conflicts in files that this copy doesn't write. */
@@ -63,7 +88,7 @@ function disputeOf(replica: Replica, conflicts: readonly Conflict[]): Dispute {
     for (const { ref } of liveOpLocationsOnNode(replica, node))
       if (!includes(agreed, ref)) commits.push(ref);
   }
-  return { path: conflict.path, nodes, commits };
+  return { path: conflict.path, conflicts, nodes, commits };
 }
 
 /** The worknodes that `files` must not update, each with the path of a conflict that it waits for. */
@@ -108,7 +133,7 @@ export function nodesOfChange(replica: Replica, ref: CommitRef): ReadonlySet<Nod
 }
 
 /** Null for a worknode that is deleted, or shows as a part of another. */
-function ownPathOf({ view }: Replica, node: NodeId): string | null {
+function ownPathOf({ view }: Pick<Replica, 'view'>, node: NodeId): string | null {
   const entry = view.entryOf(node);
   return entry?.node === node ? entry.path : null;
 }

@@ -9,7 +9,7 @@ import { ATTRIBUTE } from '../../core/model/op.js';
 import { workspacePath } from '../../core/hints/commandLine.js';
 import { printText } from '../../core/phrase.js';
 import { register } from '../../crdt/register.js';
-import { holdsConflicts } from '../../repo/config/api.js';
+import { defaultOf, holdsConflicts, settingOf } from '../../repo/config/api.js';
 import { liveOpLocationsOnNode, liveOpsExceptText, type NodeOp } from '../../repo/fold/api.js';
 import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -23,14 +23,34 @@ import { isPrivacyUpToDate } from '../write/applyPrivacy.js';
 import { NOTHING_HELD, type HeldFiles } from '../write/held.js';
 import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
 import { nodesOfChange, nodesToHold, openDisputes, type DeliveredFiles } from './disputes.js';
+import { writeEarlierVersions } from './earlierVersions.js';
 
-/** `owner` has the settings. For a guest, that is the copy which hosts it. */
+type CopyOwner = Pick<Replica, 'config' | 'author' | 'authority' | 'device'>;
+
+/**
+ * The value of `receive.conflicts` unless it is set. The files show a conflict so that somebody decides
+ * it there. A copy that may not write can't, and would only lose the changes of one side.
+ */
+export function defaultForConflicts({ config, author, authority, device }: CopyOwner): string {
+  // A backup that is restored on a new device has never had a right, and must show what was saved.
+  const hasHadRight = authority.deviceOf(device).caps.length + author.held.length > 0;
+  return hasHadRight && !author.may(['write'], [])
+    ? 'hold'
+    : defaultOf(config, 'receive.conflicts');
+}
+
+function isHolding(owner: CopyOwner): boolean {
+  const settings = { 'receive.conflicts': defaultForConflicts(owner), ...owner.config.settings };
+  return holdsConflicts({ settings });
+}
+
+/** `owner` has the settings and rights. For a guest, that is the copy which hosts it. */
 export function findHeldFiles(
   replica: Replica,
   state: TreeState,
-  owner: Pick<Replica, 'config'> = replica,
+  owner: CopyOwner = replica,
 ): HeldFiles {
-  if (!holdsConflicts(owner.config) || !replica.hasDirtyNodes()) return NOTHING_HELD;
+  if (!replica.hasDirtyNodes() || !isHolding(owner)) return NOTHING_HELD;
   const disputes = openDisputes(replica);
   if (disputes.length === 0) return NOTHING_HELD;
   const held = nodesToHold(replica, disputes, filesOnDisk(replica, state));
@@ -54,6 +74,12 @@ export function findHeldFiles(
     conflictAt: (path) => causes.get(path),
     reasons: all.filter(({ path }) => !isBelowAnyFolder(path, paths)),
     lacksOlderFiles: conflicted.some((node) => state.pathOf(node) === null && isOlder(node)),
+    async addMissing(input) {
+      // A hook would install the earlier versions, which nobody has chosen.
+      if (settingOf(owner.config, 'hooks.arrived') !== '') return 0;
+      const hasAll = [...held.keys()].every((node) => state.pathOf(node) !== null);
+      return hasAll ? 0 : writeEarlierVersions(input, disputes);
+    },
   };
 }
 

@@ -1,6 +1,7 @@
 /** The files that stay as they are until a conflict is decided. `../hold/heldFiles.ts` finds them. */
 import type { NodeId } from '../../core/model/ids.js';
 import type { SkippedPath } from '../paths/names.js';
+import type { WritePlanInput } from './plan.js';
 
 export interface HeldFiles {
   readonly nodes: ReadonlySet<NodeId>;
@@ -12,6 +13,8 @@ export interface HeldFiles {
   readonly reasons: readonly SkippedPath[];
   /** True if a file from before the dispute is missing, as in a copy that was made during it. */
   readonly lacksOlderFiles: boolean;
+  /** Writes missing files as they were before the conflict, and returns their number. */
+  readonly addMissing: (input: WritePlanInput) => Promise<number>;
 }
 
 export const NOTHING_HELD: HeldFiles = {
@@ -20,4 +23,5 @@ export const NOTHING_HELD: HeldFiles = {
   conflictAt: () => undefined,
   reasons: [],
   lacksOlderFiles: false,
+  addMissing: () => Promise.resolve(0),
 };
