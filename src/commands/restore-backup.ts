@@ -1,4 +1,5 @@
 /** Restores a workspace from a backup. */
+import { partlyIf } from '../app/workspace/outcome.js';
 import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { restoreBackup, type RestoreBackupResult } from '../app/copies/backups.js';
 import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
@@ -9,6 +10,7 @@ import { pointHintsAt } from '../app/workspace/invocation.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import { wn } from '../core/hints/commandLine.js';
 import { relativeWithSlashes } from '../node/disk/nativePaths.js';
+import { skippedPathsMessage } from '../app/results/committed.js';
 
 export default class RestoreBackup extends WnCommand<typeof RestoreBackup, RestoreBackupResult> {
   static override readonly summary = 'Restore a workspace from a backup';
@@ -40,7 +42,8 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
       const warning = `the backup is incomplete: it lacks ${result.lacks}; keep the remotes and backups that may have them`;
       await warnEvenIfQuiet(this.context, warning);
     }
-    return partlyIfRefused(result);
+    const unwritten = skippedPathsMessage([], result.unwritten ?? []);
+    return unwritten === null ? partlyIfRefused(result) : partlyIf(result, unwritten);
   }
 
   protected render(

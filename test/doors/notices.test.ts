@@ -23,18 +23,16 @@ const NOTE = 'First.\n\nSecond.\n\nThird.\n';
 const KEY = '-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n';
 const PARAGRAPH = `${NOTE}\nA paragraph of the other device.\n`;
 const TASK = '---\nstatus: todo\n---\nBake.\n';
-const CONFS = [
-  'private',
-  'unsynced',
-  'clash',
-  'deleted',
-  'revoked',
-  'conflict',
-  'purged',
-];
+const CONFS = ['private', 'unsynced', 'clash', 'deleted', 'revoked', 'conflict', 'purged'];
 const FILES = {
   ...Object.fromEntries(CONFS.map((name) => [`${name}.conf`, `${name} = 80\n`])),
-  ...{ 'late.md': NOTE, 'stale.md': NOTE, 'reverted.md': NOTE, 'invalid.md': TASK, 'claimed.md': TASK },
+  ...{
+    'late.md': NOTE,
+    'stale.md': NOTE,
+    'reverted.md': NOTE,
+    'invalid.md': TASK,
+    'claimed.md': TASK,
+  },
   'report.odt': 'one',
   'photo.bin': createHash('shake256', { outputLength: 400_000 }).digest(),
   '.gitignore': 'draft.txt\nkept.txt\n',

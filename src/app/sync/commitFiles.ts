@@ -9,7 +9,11 @@ import { explainIgnored } from '../../tree/scan/whyIgnored.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { commitUnlessBranchSwitched, confirmBranchSwitch } from '../remotes/gitBranch.js';
 import { untoldNotices } from '../findings/presentNotices.js';
-import { commitResult, skippedPathsMessage, type CommitCommandResult } from '../results/committed.js';
+import {
+  commitResult,
+  skippedPathsMessage,
+  type CommitCommandResult,
+} from '../results/committed.js';
 import { mergeNotices } from '../results/notices.js';
 import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';

@@ -38,7 +38,8 @@ export function workCopyHooks(
       );
       if (refusal !== null) throw refusal;
     },
-    doubtedPaths: (dir, paths) => globallyIgnored(context, { root: copy.location.root, dir }, paths),
+    doubtedPaths: (dir, paths) =>
+      globallyIgnored(context, { root: copy.location.root, dir }, paths),
     noteArrival: (paths) => arrivals().note(paths),
   };
 }

@@ -86,7 +86,7 @@ export interface Signatures {
   'push': { args: [...Word[]]; switches: 'commit' | 'allow-mass-change' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'set-upstream' | 'u' | 'follow-tags' | 'force' | 'f'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
   'quarantine adopt': { args: [...Word[]]; switches: 'all'; options: 'device' | 'token' };
   'quarantine list': { args: []; switches: never; options: 'limit' | 'n' | 'after' };
-  'ready': { args: [(Word | undefined)?]; switches: never; options: 'limit' };
+  'ready': { args: [(Word | undefined)?]; switches: never; options: 'limit' | 'n' };
   'receive-copy': { args: [Word]; switches: 'finish'; options: 'workspace' | 'name' };
   'recover': { args: [(Word | undefined)?, (Word | undefined)?]; switches: never; options: 'key' | 'serve-command' };
   'redo': { args: []; switches: 'yes' | 'y'; options: 'token' };

@@ -201,7 +201,7 @@ export const SETTINGS = {
   'receive.conflicts': spec(
     'take',
     'Whether code and settings with a conflict are written, or stay as they are until it is decided. ' +
-      'With hooks.arrived, publish.link or receive.localEdits aside, the default is hold.',
+      'The default is hold in a copy that may not write, and with hooks.arrived, publish.link or receive.localEdits aside.',
     oneOf('take', 'hold'),
   ),
   'receive.fileTime': spec(

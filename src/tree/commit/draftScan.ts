@@ -48,8 +48,10 @@ export async function draftChangesOnDisk(
 
   // Leave out what must stay here. A mass change is counted without that, but with what only waits for it.
   const meant = options.force ? found : (guard?.(state, found, moves) ?? found);
-  const isUsers = options.named === true || options.unattended === true || options.automatic === true;
-  const doubted = isUsers && !options.force ? doubtedNewPaths(work, { found: meant, moves }, options) : [];
+  const isUsers =
+    options.named === true || options.unattended === true || options.automatic === true;
+  const doubted =
+    isUsers && !options.force ? doubtedNewPaths(work, { found: meant, moves }, options) : [];
   const undoubted = withoutChanges({ found: meant, moves }, doubted);
   const permitted = permittedChanges(work, state, undoubted, options);
   const { pending, ...free } = await besidePendingCommits(places, permitted, options);

@@ -7,7 +7,12 @@ import type { StrongEffect, StrongWrite } from '../../core/model/strong.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
-import { type SkippedPath, isAtOrBelow, isBelowAnyFolder, matchesPathFilter } from '../paths/names.js';
+import {
+  type SkippedPath,
+  isAtOrBelow,
+  isBelowAnyFolder,
+  matchesPathFilter,
+} from '../paths/names.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { MaterialiseResult } from '../write/materialise.js';

@@ -82,7 +82,7 @@ export async function importTasks(
     });
   }
   const committer = committerOf(context, repository, { token: undefined });
-  await confirmBranchSwitch(context, repository, under.under);
+  await confirmBranchSwitch(context, repository, folder === '' ? undefined : [folder]);
   const saving = { message: 'save changes before an import', unattended: !context.interactive };
   const save = (options: Partial<CommitOptions>) =>
     commitUnlessBranchSwitched(repository, { ...saving, ...options }, committer);
@@ -111,8 +111,7 @@ export async function importTasks(
       : orRefuse(path, [], () => planChange(repository, task, path)),
   );
   const replaced = existing.flatMap(({ path, kind }) => (kind === 'unchanged' ? [] : path));
-  if (replaced.length > 0)
-    await save({ ...under, only: withFolders(replaced) });
+  if (replaced.length > 0) await save({ ...under, only: withFolders(replaced) });
   const changes = located.flatMap(({ task, path }) =>
     orRefuse(task.where, refused, () => planChange(repository, task, path)),
   );
