@@ -48,8 +48,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'With --strong, the consensus group accepts the whole commit or nothing. If several devices ' +
     'change the same thing at once, one wins. For the others, wn names the winner, exits with 14, ' +
     'and merges the files. wn conflicts lists the disputed places: resolve each, and commit again. Afterwards, only strong commits can change what this one ' +
-    'wrote, until you run wn strong release. The group decides no moves, so wn first records those of renamed files as an ordinary commit. ' +
-    'It refuses them if they are the only change, and with --expect or --token.\n\n' +
+    'wrote, until you run wn strong release. The group decides no moves, so wn records renames as an ordinary commit once the group has accepted the rest. ' +
+    'It refuses them if they are the only change.\n\n' +
     'A strong commit also takes what wn up or a schedule has committed for you since your last ' +
     'wn commit: all of that at the given paths. Without a path, it takes your uncommitted changes, ' +
     'or else the file that was saved last. If that save is older than 5 minutes, or another file ' +

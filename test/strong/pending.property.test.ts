@@ -1,9 +1,10 @@
 /**
- * A commit of several files fails, and random work follows. Nobody else gets any of its content until a
- * person commits or drops it, by a command that `wn status` prints.
+ * A commit of several files fails, and random work follows. Nobody else gets any of its content or its
+ * renames until a person commits or drops it, by a command that `wn status` prints.
  */
 import assert from 'node:assert/strict';
-import { extname } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { dirname, extname, join } from 'node:path';
 import { Seeded } from '../sim/random.js';
 import { rounds, SEED } from '../support/seed.js';
 import { filesOn, shareFolder } from '../world/folders/devices.js';
@@ -13,7 +14,9 @@ import type { SimMachine, SimWorld } from '../world/world.js';
 const STEPS = 14;
 /** In each file that the failed commit edits or adds, and nowhere else. */
 const HELD = '7070';
-const DOCS = ['till', 'proxy', 'fresh'];
+/** In each new name that Ben gives a file or folder of that commit. */
+const RENAMED = 'by-ben';
+const DOCS = ['till', 'proxy', 'fresh', 'guide'];
 const config = (name: string, port: string): string =>
   `name: ${name}\n\nowner: nobody\n\nlevel: info\n\nport: ${port}\n`;
 
@@ -52,10 +55,19 @@ class Office {
   rename(who: SimMachine, doc: string): void {
     const from = this.pathOf(who, doc);
     if (from === undefined) return;
-    const to = `${this.random.pick(['', `dir${this.#count}/`])}f${++this.#count}${extname(from)}`;
+    const folder = this.random.pick(['', `dir${this.#count}/`]);
+    const to = `${folder}by-${who.name}${++this.#count}${extname(from)}`;
     who.write(to, '');
     who.rename(from, to);
     this.trace.push(`${who.name}: mv ${from} ${to}`);
+  }
+
+  renameFolder(doc: string): void {
+    const from = dirname(this.pathOf(this.ben, doc) ?? '');
+    if (from === '.') return;
+    const to = `${RENAMED}${++this.#count}`;
+    this.ben.rename(from, to);
+    this.trace.push(`ben: mv ${from} ${to}`);
   }
 
   async decide(key: string): Promise<void> {
@@ -81,7 +93,10 @@ class Office {
     world.network.cut('ben', 'anchor');
     world.network.cut('ben', 'desk');
     const command = ben.start('commit', '--strong', '-m', 'move');
-    await world.until(() => ben.has('.wn/tree/pending'));
+    const stored = (): string[] => readdirSync(join(ben.folder, '.wn/tree/pending'));
+    await world.until(
+      () => ben.has('.wn/tree/pending') && stored().some((name) => name[0] !== '.'),
+    );
     const last = command.process.events + this.random.pick([1, 2, 4, 8]);
     await world.until(() => !command.isRunning || command.process.events >= last);
     await command.kill();
@@ -168,6 +183,7 @@ const ACTIONS: Record<string, (office: Office) => unknown> = {
     await office.wn(office.ann, 'sync', '-m', 'rename');
   },
   rename: (office) => office.rename(office.ben, office.random.pick(DOCS)),
+  renameFolder: (office) => office.renameFolder(office.random.pick(DOCS)),
   edit: (office) => office.edit(office.ben, office.random.pick(['proxy', 'fresh']), 'level'),
   note: ({ ben, trace }) => ben.write('note.txt', `${trace.length}\n`),
 };
@@ -190,32 +206,45 @@ async function play(office: Office, fail: (office: Office) => Promise<void>): Pr
   const atAnn = async () => {
     await ann.run('sync');
     const held = Object.values(filesOn(ann)).filter((text) => text.includes(HELD));
-    return [held.length, ann.has('old.conf')];
+    const renamed = Object.keys(filesOn(ann)).filter((path) => path.includes(RENAMED));
+    return [held.length, ann.has('old.conf'), renamed];
   };
   for (const doc of ['till', 'proxy']) office.edit(ben, doc, 'port', HELD);
   ben.write('fresh.ini', config('fresh', HELD));
   ben.remove('old.conf');
+  office.renameFolder('guide');
+  if (random.pick([false, true])) office.rename(ben, 'till');
   await fail(office);
   for (let step = 0; step < STEPS; step++) {
     await random.pick(Object.values(ACTIONS))(office);
-    assert.deepEqual(await atAnn(), [0, true]);
+    assert.deepEqual(await atAnn(), [0, true, []]);
   }
   await ACTIONS['note']!(office);
   await ACTIONS['cron']!(office);
-  assert.deepEqual(await atAnn(), [0, true]);
+  assert.deepEqual(await atAnn(), [0, true, []]);
   assert.equal(ann.read('note.txt'), ben.read('note.txt'));
   const ownerAt = (who: SimMachine) => /owner: .*/.exec(who.read(office.pathOf(who, 'proxy')!))![0];
-  assert.equal(ownerAt(ben), ownerAt(ann));
+  const owner = ownerAt(ann);
+  // A renamed file gets the changes of others only with its commit.
+  if (!office.pathOf(ben, 'proxy')!.includes(RENAMED)) assert.equal(ownerAt(ben), owner);
   assert.equal((await ben.run('status', '--check')).exit, 4);
 
   const drops = random.pick([false, false, true]);
   const dropped = drops ? await office.follow((await office.pending()).dropWith) : null;
-  if (dropped === null) await commitByHints(office);
-  else assert.equal(dropped.exit, 0);
+  if (dropped !== null) assert.equal(dropped.exit, 0);
+  else {
+    await commitByHints(office);
+    await ben.run('sync');
+    await ann.run('sync');
+    for (const doc of ['till', 'guide'])
+      assert.equal(office.pathOf(ann, doc), office.pathOf(ben, doc));
+  }
   await ACTIONS['cron']!(office);
   assert.equal((await ben.ok('status')).pendingCommits, undefined);
   const [count, hasOld] = await atAnn();
-  assert.ok(!hasOld && Number(count) >= 2, `${count} files have arrived`);
+  // After a drop, the other settings still wait if the strong file does.
+  const waits = dropped !== null && !dropped.result.toSend.includes(office.pathOf(ben, 'till'));
+  assert.ok(waits ? count === 1 : !hasOld && Number(count) >= 2, `${count} files have arrived`);
   for (const path of dropped?.result.toSend ?? [])
     assert.equal(filesOn(ann)[path], filesOn(ben)[path]);
 }
@@ -228,6 +257,7 @@ describe('a commit of several files stays one piece', () => {
           const [ann, ben] = [world.machine('desk'), world.machine('ben')];
           ann.write('till.yaml', config('till', '8080'));
           ann.write('proxy.conf', config('proxy', '8080'));
+          ann.write('docs/guide.txt', config('guide', '8080'));
           ann.write('old.conf', 'unused\n');
           ann.write('lock.md', 'The lock.\n');
           await shareFolder(world, 'anchor', [ben]);

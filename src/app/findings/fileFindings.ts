@@ -28,7 +28,11 @@ import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { lacksChunks, pathsInUse, unwrittenPathsComparedOnce } from '../../tree/write/upToDate.js';
 import { countWithNoun } from '../results/counted.js';
 import { firstFew } from '../../core/text/firstFew.js';
-import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
+import {
+  blockedByIgnored,
+  blockedByPendingRename,
+  type BlockedPath,
+} from '../trouble/blockedPaths.js';
 import { readFailedCommit, readHeldBackCommit, type FailedCommit } from '../workspace/heldBack.js';
 import {
   heldBackText,
@@ -86,7 +90,10 @@ export async function readFilesStatus(
   const waits = (path: string): boolean => !replica.ports.isBare || lacksChunks(replica, path);
   const waiting = unwritten.filter((path) => matchesPathFilter(path, under) && waits(path));
   const inUse = pathsInUse(replica, state, work.dir, waiting);
-  const blocked = blockedByIgnored(repository, state, waiting);
+  const blocked = [
+    ...blockedByIgnored(repository, state, waiting),
+    ...(await blockedByPendingRename(repository, waiting)),
+  ];
   const { reasonAt } = work.heldFiles(state);
   const disputed = waiting.flatMap((path) => reasonAt(path) ?? []);
   const clean = tree.changes.length === 0;

@@ -9,7 +9,8 @@ import { countWithNoun } from '../results/counted.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { findPendingCommits } from '../../tree/commit/pendingFiles.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
-import { matchesPathFilter } from '../../tree/paths/names.js';
+import { isAtOrBelow, matchesPathFilter } from '../../tree/paths/names.js';
+import { foldersAbove, movesAmong } from '../../tree/scan/renames.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { listOpenCommits } from './openCommits.js';
 import { endPendingCommit } from './whilePending.js';
@@ -67,15 +68,21 @@ export async function dropPendingCommits(
   for (const id of ids) await endPendingCommit(group, id);
   const { needStrong } = await strongChangesAmong(own, changes);
   const isChanged = new Set(changes.map(({ path }) => path));
-  const waiting = new Set([
-    ...needStrong.map(({ path }) => path),
-    ...waitingForOthers(places, needStrong, [...isChanged]),
+  const moves = new Map(movesAmong(changes).map(({ path, from }) => [path, from]));
+  const recorded = (path: string): string => moves.get(path) ?? path;
+  const causes = needStrong.map((each) => ({ ...each, path: recorded(each.path) }));
+  const held = new Set([
+    ...causes.map(({ path }) => path),
+    ...waitingForOthers(places, causes, [...isChanged].map(recorded)),
   ]);
+  const waiting = new Set([...isChanged].filter((path) => held.has(recorded(path))));
+  // The rename of a folder waits for each file in it.
+  for (const folder of foldersAbove(waiting)) if (moves.has(folder)) waiting.add(folder);
   return {
     ...requests,
     commits: open.map(({ pending: { message }, files }) => ({ message, files })),
     toSend: [...new Set(open.flatMap(({ files }) => files))].filter(
-      (path) => isChanged.has(path) && !waiting.has(path),
+      (path) => isChanged.has(path) && !isAtOrBelow(path, waiting),
     ),
   };
 }

@@ -42,6 +42,7 @@ import {
   NOTHING_COMMITTED,
   relativeFieldNames,
 } from './strongCommit.js';
+import { withOldPaths } from './renamedFiles.js';
 import { recordStrongCommitMessage } from './strongMessage.js';
 import { whilePending } from './whilePending.js';
 
@@ -147,7 +148,10 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
   }
 
   /** Commits changes on disk. Throws the same errors. */
-  commit(options: CommitOptions): Promise<CommitOutcome> {
+  async commit(named: CommitOptions): Promise<CommitOutcome> {
+    const { options } = named.under
+      ? await withOldPaths(this.group.repository, named)
+      : { options: named };
     const conditions = { expect: [], token: this.token, isStrong: false };
     return whilePending(this.group, options, conditions, (own, id) => this.commitFiles(own, id));
   }

@@ -11,6 +11,7 @@ import { findOldBufferSaves, LACKS_CHANGES } from '../../tree/commit/staleSavePo
 import { mergeAsEditOf } from '../../tree/conflicts/decideDisputes.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
 import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
+import { changesWithMoves } from '../../tree/scan/renames.js';
 import { forgetReplacedVersions, holdSaves } from '../../tree/text/staleSave.js';
 import { isUpToDate } from '../../tree/write/upToDate.js';
 import { isCounter } from '../group/counters.js';
@@ -29,9 +30,10 @@ export async function oldBuffersForGroup(
   const { own, replica } = repository;
   const places = { replica, dir: own.dir, state: await own.treeState() };
   const saves = new Map<string, OldBufferSave>();
-  for (const save of await compareSaves(repository, under))
+  const changes = await changesWithMoves(own, under, places.state);
+  for (const save of await compareSaves(repository, under, changes))
     if (save.mayBeOldBuffer || (await lowersCounter(repository, save))) saves.set(save.path, save);
-  for (const save of findOldBufferSaves(places, under, { isStrong: true }))
+  for (const save of findOldBufferSaves(places, under, { isStrong: true, changes }))
     saves.set(save.path, save);
   if (saves.size === 0) return [];
   const raced = await nodesWithRaceNotes(replica.ports.storage);

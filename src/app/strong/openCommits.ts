@@ -1,5 +1,5 @@
 /** The pending commits as the user sees them: their changed files, and the commands that end them. */
-import { adviceOf, rethrowIfBug, WnError } from '../../core/errors.js';
+import { adviceOf, orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -17,8 +17,9 @@ import {
   skippedPath,
   type SkippedPath,
 } from '../../tree/paths/names.js';
+import { movesAmong } from '../../tree/scan/renames.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
-import { statIfReadable } from '../../tree/write/onDisk.js';
+import { compareWithDisk, statIfReadable } from '../../tree/write/onDisk.js';
 import { pendingRequests } from '../group/pendingRequests.js';
 import { claimOn, claimMatchesToken } from '../group/requests/claimsHere.js';
 import { pendingCommitName, timeAgoText } from '../results/counted.js';
@@ -76,11 +77,22 @@ export async function listOpenCommits(
   const open = withoutRepeated(changed);
   const pathNow = ({ node, path }: NamedFile): string =>
     (node && places.state.pathOf(node)) ?? path;
+  const isOnlyMoved = ({ from, path }: UncommittedChange): boolean => {
+    const entry = from === undefined ? undefined : places.state.entries.get(from);
+    return (
+      entry !== undefined &&
+      orNull(() => compareWithDisk(own.dir, { ...entry, path }).is) === 'same'
+    );
+  };
   return open.map(({ pending, files: changedFiles, edits }) => {
     const files = changedFiles.map(({ path }) => path).sort();
     // The group may have taken one of the files since.
     const isStrong = pending.isStrong || changesNeedingStrong(own, places.state, edits).length > 0;
-    const commit = { ...pending, isStrong, token: token ?? pending.token };
+    const terms = { ...pending, isStrong, token: token ?? pending.token };
+    // A strong commit with conditions refuses moves that are its only change.
+    const hasConditions = terms.token !== undefined || terms.expect.length > 0;
+    const isOrdinary = hasConditions && edits.length > 0 && edits.every(isOnlyMoved);
+    const commit = isOrdinary ? { ...terms, isStrong: false, expect: [] } : terms;
     const repeated = repeatedCommit(repository, commit, files, changes ?? [], pathNow);
     const shared = new Set(
       open.flatMap((other) =>
@@ -119,7 +131,10 @@ function repeatedCommit(
   const typed = pending.under.map(onDisk).filter((path) => path === '' || isKnown(path));
   const tops = new Set(typed);
   const members = new Set(files);
-  const sources = changes.flatMap(({ from, path }) => (members.has(path) ? (from ?? []) : []));
+  // A commit would refuse an old path that somebody else has moved, too. `withOldPaths` adds that one.
+  const sources = changes.flatMap(({ from, path }) =>
+    from !== undefined && members.has(path) && replica.view.entry(from) !== null ? from : [],
+  );
   const outside = [...files, ...sources].filter(
     (path) => !tops.has('') && !isAtOrBelow(path, tops),
   );
@@ -226,8 +241,10 @@ export async function commitsToRepeat(
   const { changes } = await own.status();
   const { token } = choice;
   const pathNow = ({ node, path }: NamedFile): string => (node && state.pathOf(node)) ?? path;
-  const decided = new Set(choice.decided.map(pathNow));
-  const left = new Set(choice.left.map(pathNow));
+  const movedTo = new Map(movesAmong(changes).map(({ from, path }) => [from, path]));
+  const onDisk = (file: NamedFile): string => movedTo.get(pathNow(file)) ?? pathNow(file);
+  const decided = new Set(choice.decided.map(onDisk));
+  const left = new Set(choice.left.map(onDisk));
   const open = await listOpenCommits(repository, changes, token);
   const ready = open.filter(
     ({ pending, isDisputed }) => !isDisputed && pending.files.some(({ path }) => decided.has(path)),

@@ -17,6 +17,7 @@ import { claimFromOutcome } from '../group/requests/claimsHere.js';
 import { fieldsNotWrittenError } from './sendWrites.js';
 import { acceptedRequestReport, NOTHING_COMMITTED } from './strongCommit.js';
 import { recordStrongCommitMessage } from './strongMessage.js';
+import { commitMovesOfAccepted } from './renamedFiles.js';
 import { endPendingCommit } from './whilePending.js';
 import { failedExpectationText, withValueOfFailedField } from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -145,7 +146,10 @@ async function resultOfRequest(
   await work.updateFiles();
   if (pending.purpose === 'commit') {
     const strong = await acceptedRequestReport(group, settled, pending.signed, pending.reported);
-    if (pending.pendingId !== undefined) await endPendingCommit(group, pending.pendingId);
+    if (pending.pendingId !== undefined) {
+      await commitMovesOfAccepted(group, pending.pendingId, pending.message);
+      await endPendingCommit(group, pending.pendingId);
+    }
     await recordStrongCommitMessage(group, pending, strong);
     return commitCommandResult({ ...NOTHING_COMMITTED, ops, strong });
   }

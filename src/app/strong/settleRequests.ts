@@ -32,6 +32,7 @@ import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { commitMessageOfEntry } from './strongMessage.js';
 import { endPendingCommit } from './whilePending.js';
+import { commitMovesOfAccepted } from './renamedFiles.js';
 
 /** For this long, `wn commit --resume` still reports the outcome of a settled request. */
 const OUTCOME_KEPT_MS = 24 * 3_600_000;
@@ -98,7 +99,10 @@ async function settle(group: ConsensusClient, stored: PendingRequest): Promise<U
   const name = `the interrupted ${purpose === 'claim' ? 'claim' : 'strong commit'}${paths && ` of ${paths}`}`;
   if (answer?.outcome.outcome === 'accepted') {
     await group.updateFiles();
-    if (pendingId !== undefined) await endPendingCommit(group, pendingId);
+    if (pendingId !== undefined) {
+      await commitMovesOfAccepted(group, pendingId, message);
+      await endPendingCommit(group, pendingId);
+    }
     if (needsMessageCommit(stored)) await commitMessageOfEntry(group, message, answer.index);
     return say`the group has accepted ${name}; for its result: ${wn('commit', { resume: true })}`;
   }

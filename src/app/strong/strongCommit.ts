@@ -60,7 +60,7 @@ import { requireOwnClaimedNode } from '../claims/claims.js';
 import { guardWrites, retryLostRaces, sendWrites, type GuardedWrites } from './sendWrites.js';
 import { refersToChunks } from '../group/requests/basisHere.js';
 import { whilePending, type CommitConditions } from './whilePending.js';
-import { refuseRenamed, withMovesFirst } from './renamedFiles.js';
+import { withMoves, withOldPaths } from './renamedFiles.js';
 import { commitAgainHint, followingMoves, refuseDisputes } from './lostRaces.js';
 import { settleOldBuffers, overruledByForce } from './oldBuffers.js';
 import { watchDecidedLines } from './touchedDecisions.js';
@@ -97,6 +97,8 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   private endDeciding: (() => void) | null = null;
   /** Set during a commit of files. */
   private pendingId: string | undefined;
+  /** Where the group has the renamed files of that commit. */
+  private oldPaths: ReadonlyMap<string, string> = new Map();
 
   constructor(
     private readonly group: ConsensusClient,
@@ -116,18 +118,19 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   commit(options: CommitOptions): Promise<CommitOutcome> {
     const { repository } = this.group;
     const hasConditions = this.options.token !== undefined || this.options.expect.length > 0;
-    return repository.replica.blobs.pins.during(() =>
-      withMovesFirst(repository, options, hasConditions, (rest) =>
-        whilePending(this.group, rest, { ...this.options, isStrong: true }, (own, id) => {
-          this.pendingId = id;
-          return this.mergeAndCommit(own);
-        }).finally(() => {
-          this.endDeciding?.();
-          this.endDeciding = null;
-          this.pendingId = undefined;
-        }),
-      ),
-    );
+    return repository.replica.blobs.pins.during(async () => {
+      const { options: whole, oldPaths } = await withOldPaths(repository, options);
+      this.oldPaths = oldPaths;
+      const terms = { ...this.options, isStrong: true };
+      return whilePending(this.group, whole, terms, async (own, id) => {
+        this.pendingId = id;
+        return withMoves(this.group, { id, hasConditions }, own, await this.mergeAndCommit(own));
+      }).finally(() => {
+        this.endDeciding?.();
+        this.endDeciding = null;
+        this.pendingId = undefined;
+      });
+    });
   }
 
   private async mergeAndCommit(options: CommitOptions): Promise<CommitOutcome> {
@@ -197,7 +200,6 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         return { refused, ...this.guard(draft, saves), warnsOfAnyNumber: true };
       });
       const missing = options.keepsLostSaves ? [] : missingEditWarnings(own, draft);
-      await refuseRenamed(repository, draft, options);
       const commitNow = followingMoves(replica, options);
       const saved = options.force ? saves.files : [];
       const takenBack = await watchDecidedLines(repository, options, overruled.paths, saved);
@@ -346,7 +348,12 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   }
 
   private expectation(text: string, saves: TakenSaves): Expectation {
-    return parseExpectation(this.group.repository, text, saves, this.options.changedPath);
+    const { repository } = this.group;
+    const { replica, work } = repository;
+    const { changedPath } = this.options;
+    const before = (path: string): string => this.oldPaths.get(path) ?? path;
+    const paths = { replica, work, path: (typed: string) => before(repository.path(typed)) };
+    return parseExpectation(paths, text, saves, changedPath && before(changedPath));
   }
 
   private async claim(): Promise<readonly Expectation[]> {

@@ -71,7 +71,11 @@ export async function commitAfterDecision(
 }
 
 /** Others have the decision at once, and the copy of a CI job may never sync again. */
-async function sendToDecider(group: ConsensusClient, { log, header }: Commit): Promise<void> {
+export async function sendToDecider(
+  group: ConsensusClient,
+  { log, header }: Commit,
+  unsent = 'its message isn’t',
+): Promise<void> {
   const commits = new Map([[log, header.seq]]);
   const deciders = await decidersElsewhere(group);
   for (const remote of deciders) {
@@ -79,10 +83,7 @@ async function sendToDecider(group: ConsensusClient, { log, header }: Commit): P
     if ((await delivery.catch(rethrowIfBug)) === undefined) return;
   }
   if (deciders.length > 0)
-    await notice(
-      group.context,
-      say`the change is decided, but its message isn’t sent yet: ${wn('sync')}`,
-    );
+    await notice(group.context, say`the change is decided, but ${unsent} sent yet: ${wn('sync')}`);
 }
 
 /** None if this copy decides alone: then a sync takes the decision and the message together. */

@@ -22,6 +22,8 @@ import { renderFieldsIntoText } from '../../tree/text/renderFields.js';
 import { replacedBasesOfAnyAge } from '../../tree/text/staleSave.js';
 import { mergeAsCommit, withMineAtClashes } from '../../tree/race/textPlaces.js';
 import { raceRulesOf } from '../../tree/write/racedFile.js';
+import { movesAmong } from '../../tree/scan/renames.js';
+import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { stateOfAuthor } from '../../tree/race/lostCommits.js';
 import type { SavedFile } from './openSaves.js';
 import type { Repository } from '../workspace/repository.js';
@@ -46,10 +48,13 @@ function undoneCount({ dropped, revived }: DecidedLines): number {
 export async function compareSaves(
   { own, replica }: Repository,
   under: readonly string[] | undefined,
+  changes: readonly UncommittedChange[] = [],
 ): Promise<readonly ComparedSave[]> {
+  const movedTo = new Map(movesAmong(changes).map(({ from, path }) => [from, path]));
   const [state, schema] = [await own.treeState(), own.schemaInForce()];
   const compare = (node: NodeId, bases: readonly Uint8Array[]): ComparedSave | null => {
-    const entry = state.entryOf(node);
+    const known = state.entryOf(node);
+    const entry = known && { ...known, path: movedTo.get(known.path) ?? known.path };
     if (!entry || !matchesPathFilter(entry.path, under)) return null;
     const saved = replica.view.record(node).strong && savedTextOf(own.dir, entry);
     if (saved === null) return null;

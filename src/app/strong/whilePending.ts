@@ -27,6 +27,7 @@ import {
 import { takeFromPending } from '../../tree/commit/pendingParts.js';
 import { StrongMoveError } from '../../tree/commit/strongDraft.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
+import { movesAmong } from '../../tree/scan/renames.js';
 import { statIfReadable } from '../../tree/write/onDisk.js';
 import type { ConsensusClient } from '../group/client.js';
 import type { Repository } from '../workspace/repository.js';
@@ -66,7 +67,10 @@ export async function whilePending(
 
   const outcome = await commit({ ...options, repeats }, terms.id).catch(async (error: unknown) => {
     if (!(error instanceof WnError)) throw error;
-    if (WRONG_COMMAND.has(error.code) || error instanceof StrongMoveError) {
+    if (
+      WRONG_COMMAND.has(error.code) ||
+      [error, error.cause].some((each) => each instanceof StrongMoveError)
+    ) {
       await endPendingCommit(group, terms.id).catch(rethrowIfBug);
       throw error;
     }
@@ -155,14 +159,22 @@ async function planPending(
   const saved = (terms.isStrong ? (under ?? []) : []).flatMap((top) =>
     savedFilesBelow(replica, top),
   );
-  const isFile = ({ path }: NamedFile): boolean =>
+  const moved = new Set(movesAmong(changes).map(({ path }) => path));
+  const isFileOrMoved = ({ path }: NamedFile): boolean =>
+    moved.has(path) ||
     (statIfReadable(own.dir, path)?.kind ?? places.state.entries.get(path)?.type) !== 'folder';
   const now = [...edits, ...saved]
-    .filter(isFile)
+    .filter(isFileOrMoved)
     .map((each) => pendingFileAt(places, each))
     .filter((file) => !isHeld(file));
   const isListed = sameFileTest(now);
-  const all = [...now, ...(before?.files ?? []).filter((file) => !isListed(file))];
+  // If the winner has moved a file too, a scan without its old path takes the renamed file for new.
+  const isRenamed = ({ node, path }: NamedFile): boolean =>
+    node !== undefined && places.state.pathOf(node) !== null && !places.state.entries.has(path);
+  const all = [
+    ...now,
+    ...(before?.files ?? []).filter((file) => !isListed(file) || isRenamed(file)),
+  ];
   const files = [...new Map(all.map((file) => [file.path, file])).values()];
   // Without paths, the repeated commit would also bind what the user edits meanwhile.
   const tops = under ?? outermost(files.map(({ path }) => path));

@@ -1,6 +1,8 @@
 /** Explains received changes that wait for a local file which no commit will take. */
 import { type Repository } from '../workspace/repository.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
+import { findPendingCommits } from '../../tree/commit/pendingFiles.js';
+import { movesAmong } from '../../tree/scan/renames.js';
 import { parentPath } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
@@ -35,7 +37,32 @@ export async function blockedAmong(
     repository,
     rest.filter((path) => !explained.has(path)),
   );
-  return [...ignored, ...denied, ...strong];
+  for (const { path } of strong) explained.add(path);
+  const renamed = await blockedByPendingRename(
+    repository,
+    rest.filter((path) => !explained.has(path)),
+  );
+  return [...ignored, ...denied, ...strong, ...renamed];
+}
+
+/** For these paths, the usual hint `wn commit` would send a part of a pending commit. */
+export async function blockedByPendingRename(
+  { replica, own }: Repository,
+  waiting: readonly string[],
+): Promise<readonly BlockedPath[]> {
+  if (waiting.length === 0) return [];
+  const places = { replica, dir: own.dir, state: await own.treeState() };
+  const pending = await findPendingCommits(places, async () => (await own.status()).changes);
+  const moves = movesAmong(pending.flatMap(({ changes }) => changes));
+  const movedTo = new Map(moves.map(({ from, path }) => [from, path]));
+  return waiting.flatMap((path) => {
+    const node = replica.view.entry(path)?.node;
+    const recorded = (node && places.state.pathOf(node)) ?? path;
+    const [to] = pathsUpFrom(recorded).flatMap((at) => movedTo.get(at) ?? []);
+    if (to === undefined) return [];
+    const hint = say`it waits with your rename to ${workspacePath(to)}`;
+    return [{ path, hint, strong: true }];
+  });
 }
 
 /** Finds the waiting paths whose local change an ordinary commit would leave out. */

@@ -136,7 +136,7 @@ function renderWaiting(
 ): void {
   const mark = out.style.yellow('!');
   const strong = new Set(blocked.flatMap((each) => (each.strong ? each.path : [])));
-  const ordinary = crossings.filter(({ path }) => !strong.has(path));
+  const ordinary = crossings.filter(({ path, to }) => !strong.has(path) && !strong.has(to));
   const crossed = new Set(ordinary.flatMap(({ path, to }) => [path, to]));
   for (const crossing of ordinary) {
     const { path, here, elsewhere } = crossing;

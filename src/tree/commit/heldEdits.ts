@@ -8,7 +8,7 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
 import { firstFew } from '../../core/text/firstFew.js';
-import { isProgramFile } from '../conflicts/programConflicts.js';
+import { isProgramFile } from '../text/programContent.js';
 import { baseName, matchesPathFilter, skippedPath, type SkippedPath } from '../paths/names.js';
 import { isSameFile, outermostMovedFolder, withoutChanges } from '../scan/leftOut.js';
 import type { Findings } from '../scan/moves.js';

@@ -1,6 +1,7 @@
 /** Follows the files of pending commits through edits and renames, and ends a commit that has no change left. */
 import { orNull } from '../../core/errors.js';
 import { baseName } from '../paths/names.js';
+import { foldersAbove, movesAmong } from '../scan/renames.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { compareWithDisk, statIfReadable } from '../write/onDisk.js';
@@ -18,17 +19,28 @@ import {
 export interface FoundCommit {
   /** With the names that its files have now. */
   readonly commit: PendingCommit;
-  /** Its uncommitted changes. A move counts only with an edit, since the group decides no moves. */
+  /** Its uncommitted changes, with the renames of the folders above its files. */
   readonly changes: readonly UncommittedChange[];
 }
 
 function entryOf({ state }: TrackedFolder, { node, path }: FileOfCommit): TreeEntry | undefined {
   const entry = (node === undefined ? undefined : state.entryOf(node)) ?? state.entries.get(path);
-  return entry?.type === 'folder' ? undefined : entry;
+  return entry?.type === 'folder' && entry.node !== node ? undefined : entry;
 }
 
 function differs({ dir }: TrackedFolder, entry: TreeEntry): boolean {
   return orNull(() => compareWithDisk(dir, entry).is) !== 'same';
+}
+
+/** If a renamed file is back at its old path, as after `wn restore`, the one at the new path is a new file. */
+function filesOf(places: TrackedFolder, { files }: PendingCommit): readonly FileOfCommit[] {
+  const isThere = (path: string): boolean => statIfReadable(places.dir, path) !== null;
+  return files.flatMap((file) => {
+    const { path, inode } = file;
+    const entry = places.state.entries.has(path) ? undefined : entryOf(places, file);
+    if (entry?.type !== 'file' || !isThere(entry.path) || !isThere(path)) return file;
+    return [pendingFileAt(places, entry), { path, inode }];
+  });
 }
 
 export function pendingFileAt(
@@ -54,8 +66,9 @@ export function mayBeChangedTest(places: TrackedFolder): (file: FileOfCommit) =>
 /** Call it under the writer lock. Returns whether any commit is still pending. */
 export async function endUnchangedCommits(places: TrackedFolder): Promise<boolean> {
   const open = await changePendingCommits(places.replica.ports.storage, (commit) => {
-    if (!commit.files.some(mayBeChangedTest(places))) return null;
-    const files = commit.files.map((file) => {
+    const all = filesOf(places, commit);
+    if (!all.some(mayBeChangedTest(places))) return null;
+    const files = all.map((file) => {
       const entry = entryOf(places, file);
       const isThere = entry !== undefined && statIfReadable(places.dir, entry.path) !== null;
       return isThere ? { ...file, path: entry.path, node: entry.node } : file;
@@ -75,23 +88,29 @@ export async function findPendingCommits(
   if (commits.length === 0) return [];
   const changes = await scan();
   const byOldPath = new Map(changes.map((change) => [change.from ?? change.path, change]));
+  const moves = new Map(movesAmong(changes).map((move) => [move.path, move]));
   return commits.map((commit) => {
     const successorsOf = successorFinder(places, changes);
     const files = new Map<string, FileOfCommit>();
     const found = new Set<UncommittedChange>();
-    for (const file of commit.files) {
+    for (const file of filesOf(places, commit)) {
       const entry = entryOf(places, file);
       const change = byOldPath.get(entry?.path ?? file.path);
       const path = change?.path ?? entry?.path ?? file.path;
       const now = pendingFileAt(places, { path, from: entry?.path ?? path });
-      const isOnlyMoved = change?.from && entry && !differs(places, { ...entry, path });
-      if (change !== undefined && !isOnlyMoved) found.add(change);
+      if (change !== undefined) found.add(change);
       const successors = now.isDeleted && !file.isDeleted ? successorsOf(file) : [];
       if (entry !== undefined || successors.length === 0) files.set(path, now);
       for (const added of successors) {
         found.add(added);
         files.set(added.path, pendingFileAt(places, added));
       }
+    }
+    for (const path of foldersAbove([...found].map((change) => change.path))) {
+      const folder = moves.get(path);
+      if (folder === undefined) continue;
+      found.add(folder);
+      files.set(path, pendingFileAt(places, folder));
     }
     return { commit: { ...commit, files: [...files.values()] }, changes: [...found] };
   });

@@ -6,8 +6,9 @@ import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
 import { skippedPath, type SkippedPath } from '../paths/names.js';
-import { deletedEntries, withoutDeletes } from '../scan/leftOut.js';
-import { unchangedItem, type Findings } from '../scan/moves.js';
+import { withoutChanges } from '../scan/leftOut.js';
+import type { Findings } from '../scan/moves.js';
+import { foldersAbove } from '../scan/renames.js';
 import { uncommittedChangesOf } from '../scan/uncommitted.js';
 import type { TrackedFolder } from '../write/plan.js';
 import type { CommitOptions } from './commitTypes.js';
@@ -49,28 +50,15 @@ export async function besidePendingCommits(
   if (under === undefined) await changePendingCommits(storage, (one) => byId.get(one.id) ?? one);
   const others = all.filter(({ commit }) => repeats?.has(commit.id) !== true);
   if (automatic) {
-    const held = others.flatMap(({ changes }) => changes.map(({ path }) => path));
-    return { ...withoutPaths(findings, new Set(held)), pending: [] };
+    const held = new Set(others.flatMap(({ changes }) => changes.map(({ path }) => path)));
+    // The rename of a folder waits for its files anyway, and gets its own reason.
+    const folders = foldersAbove(held);
+    const files = [...held].filter((path) => !folders.has(path)).sort();
+    return { ...withoutChanges(findings, files.map(inPendingCommit)), pending: [] };
   }
   const isChanged = mayBeChangedTest(places);
   const pending = all.map(({ commit }) => ({ ...commit, files: commit.files.filter(isChanged) }));
   return { ...findings, pending: repeats === undefined ? pending : [] };
-}
-
-/** New folders and moves are still taken, since a strong commit needs them to come first. */
-function withoutPaths(findings: Findings, held: ReadonlySet<string>): Findings {
-  if (held.size === 0) return findings;
-  const gone = deletedEntries(findings);
-  const staying = gone.filter(({ path }) => held.has(path));
-  const { found, moves } = withoutDeletes(findings, gone, staying);
-  const added = found.added.flatMap((item) => {
-    if (item.type === 'folder' || !held.has(item.path)) return item;
-    const from = moves.moved.get(item.path);
-    return from === undefined ? [] : unchangedItem(from, item.path);
-  });
-  const modified = found.modified.filter(({ path }) => !held.has(path));
-  const refused = [...found.refused, ...[...held].sort().map(inPendingCommit)];
-  return { found: { ...found, added, modified, refused }, moves };
 }
 
 /** Call it after a typed commit, with what `besidePendingCommits` has returned. */

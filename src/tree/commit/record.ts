@@ -35,6 +35,7 @@ import { isUpToDate } from '../write/upToDate.js';
 import { filesWithInvalidFields } from '../text/invalid.js';
 import { deletedEntries, onlyMoves, withoutTakenPaths } from '../scan/leftOut.js';
 import { unchangedItem, type Findings } from '../scan/moves.js';
+import { withoutFoldersOfMoves } from '../scan/renames.js';
 import { ReplacementFinder } from './replacement.js';
 import { withReturned, type FindingsWithReturned } from './findReturned.js';
 import { recordReturned } from './recordReturned.js';
@@ -143,7 +144,9 @@ export async function addScanToDraft(
 ): Promise<ScanToDraftResult> {
   const free = withoutTakenPaths(options.movesOnly ? onlyMoves(taken) : taken);
   // The strong log can't revive worknodes.
-  const findings = draft.whole ? { ...free, returned: new Map() } : withReturned(input, free);
+  const findings = draft.whole
+    ? { ...withoutFoldersOfMoves(free), returned: new Map() }
+    : withReturned(input, free);
   const { found, moves } = findings;
   const raced = await nodesWithRaceNotes(input.replica.ports.storage);
   const recording = begin(input, draft, options, findings, raced, secrets, opened);
@@ -153,7 +156,8 @@ export async function addScanToDraft(
   await blobs.withSharedPacks(() =>
     forEachInSteps(progress, 'reading', found.added.toSorted(byPath), (item) => {
       const from = moves.moved.get(item.path);
-      return from === undefined ? recordNew(recording, item) : recordMove(recording, item, from);
+      if (from === undefined) return recordNew(recording, item);
+      return (draft.whole ? recordAtOldPlace : recordMove)(recording, item, from);
     }),
   );
   await forEachInSteps(progress, 'reading', found.modified, (item) => recordEdit(recording, item));
@@ -239,6 +243,17 @@ async function recordOverDecided(
   if (content !== null) planContent(recording, node, item, content, from)?.();
 }
 
+/** The group decides no moves. An ordinary commit records them once it has accepted the edits. */
+function recordAtOldPlace(
+  recording: RecordState,
+  item: ScannedItem,
+  from: TreeEntry,
+): void | Promise<void> {
+  if (item.type === 'folder') return void recording.folders.set(item.path, from.node);
+  const hasNewMode = from.stamp !== null && item.stat.executable !== from.stamp.executable;
+  if (item.hash !== from.hash || hasNewMode) return recordEdit(recording, item, from);
+}
+
 /** Like `recordNew`, it returns no promise for a small text. */
 function recordMove(
   recording: RecordState,
@@ -280,7 +295,7 @@ function recordMovedContent(
   from: TreeEntry,
   found: ScannedContent | null,
 ): void | Promise<void> {
-  const { replica, schema, literal, draft } = recording;
+  const { replica, schema, literal } = recording;
   const { node } = from;
   const written = (): readonly FieldPath[] =>
     editedFields(recording, from, { path: item.path, change: 'modified' });
@@ -293,7 +308,7 @@ function recordMovedContent(
     planContent(recording, node, item, content, edited)?.();
     deleteTwins(recording, from);
   };
-  if (literal || draft.whole || showsAlike(item.path, from.path)) return write(found, from);
+  if (literal || showsAlike(item.path, from.path)) return write(found, from);
   return recordMerged(recording, from, found, write);
 }
 
@@ -318,8 +333,11 @@ function showsAlike(path: string, other: string): boolean {
   return supportsFields(path) === supportsFields(other);
 }
 
-async function recordEdit(recording: RecordState, item: ScannedItem): Promise<void> {
-  const entry = recording.state.entries.get(item.path);
+async function recordEdit(
+  recording: RecordState,
+  item: ScannedItem,
+  entry = recording.state.entries.get(item.path),
+): Promise<void> {
   if (entry === undefined) return;
   const { node, path } = entry;
   if (item.type === 'folder') {

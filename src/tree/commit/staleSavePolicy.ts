@@ -163,7 +163,7 @@ function oldBuffersAmong(
   const movedTo = new Map(changes.flatMap(({ from, path }) => (from ? [[from, path]] : [])));
   return nodes.flatMap((node) => {
     const known = places.state.entryOf(node);
-    const newPath = known && replaced.held(known) && movedTo.get(known.path);
+    const newPath = known && (isStrong || replaced.held(known)) && movedTo.get(known.path);
     const entry = newPath ? { ...known, path: newPath } : known;
     if (!entry || !matchesPathFilter(entry.path, under)) return [];
     return unlessDamaged(() => findOldBuffer(places, entry, replaced, isStrong)) ?? [];

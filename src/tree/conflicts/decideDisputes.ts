@@ -11,6 +11,8 @@ import type { WorkCopy } from '../commit/workCopy.js';
 import { compareWithDisk, fileOnDisk, statOf } from '../write/onDisk.js';
 import { matchesPathFilter } from '../paths/names.js';
 import { bothVersions } from './keepBoth.js';
+import { mergeIntoMoved } from './mergeIntoMoved.js';
+import { changesWithMoves, movesAmong } from '../scan/renames.js';
 import type { ConflictChoice } from './resolve.js';
 import { withSpaceOfPlace } from './typedText.js';
 import { parseValue } from '../fields/assignments.js';
@@ -49,14 +51,20 @@ export async function mergeForStrongCommit(
   const { replica } = work;
   await work.transact(async (state) => {
     const input = await disputeInputOf(work, state);
-    for (const { path, change } of (await work.status(under, state)).changes) {
-      const known = state.entries.get(path);
-      if (known === undefined || known.type === 'folder' || change === 'moved') continue;
+    for (const { path, from = path } of await changesWithMoves(work, under, state)) {
+      const known = state.entries.get(from);
+      if (known === undefined || known.type === 'folder') continue;
+      const isMoved = from !== path;
+      if (isMoved && compareWithDisk(work.dir, { ...known, path }).is === 'same') continue;
       const { node } = known;
       const [mine, theirs] = [fileOnDisk(work.dir, path), renderNode(replica, node, path)];
       const isShown = replica.view.record(node).shown;
       if (isShown && isUpToDate(replica, known) && !input.raced.has(node)) continue;
       const isEdit = isShown && mine !== null && theirs?.type === 'file';
+      if (isEdit && isMoved) {
+        await mergeIntoMoved(work, state, { from, path });
+        continue;
+      }
       const note = isEdit ? (racedFile(input, { known, mine, theirs })?.note ?? null) : DELETE_NOTE;
       if (theirs !== null) await storeNote(work, node, note);
     }
@@ -77,7 +85,11 @@ export async function mergeBeforeForce(
   const { storage, clock } = replica.ports;
   await work.transact(async (state) => {
     const input = await disputeInputOf(work, state);
-    for (const node of await nodesWithRaceNotes(storage)) {
+    const raced = await nodesWithRaceNotes(storage);
+    for (const move of raced.size > 0 ? movesAmong(await changesWithMoves(work, under, state)) : [])
+      if (raced.has(state.entries.get(move.from)!.node))
+        await mergeIntoMoved(work, state, move, false);
+    for (const node of raced) {
       const known = state.entryOf(node);
       if (known?.type !== 'file' || !matchesPathFilter(known.path, under)) continue;
       const { path } = known;
@@ -163,14 +175,19 @@ export async function decideDisputes(
   await work.transact(async (state) => {
     const decisions = [...groupBy(uncommitted, ({ node }) => node).values()].map((disputes) => {
       const first = disputes[0]!;
+      const { from, path } = first;
       requireUnchanged(work, first);
       if (first.kind === 'text' || first.kind === 'field') {
         const note = withChoice(work, first.file.note, disputes, choice);
-        return () => storeNote(work, first.node, note);
+        return async () => {
+          await storeNote(work, first.node, note);
+          if (from !== undefined) await mergeIntoMoved(work, state, { from, path });
+        };
       }
       if (choice.take === 'value' || choice.take === 'both') throw onlySidesError(first.path);
       const keep = first.kind === 'edit' ? keepDelete : keepChange;
-      return () => (choice.take === 'theirs' ? dropChange : keep)(work, state, first);
+      if (choice.take === 'theirs') return () => dropChange(work, state, first);
+      return () => keep(work, state, { ...first, path: from ?? path });
     });
     for (const decide of decisions) await decide();
   });
@@ -307,11 +324,11 @@ async function keepDelete(
 async function dropChange(
   work: WorkCopy,
   state: TreeState,
-  { node, path }: RaceDispute,
+  { node, path, from = path }: RaceDispute,
 ): Promise<void> {
   const { replica, dir } = work;
   const { storage, clock } = replica.ports;
-  if (state.entries.has(path)) await state.store(replica, [], [path]);
+  if (state.entries.has(from)) await state.store(replica, [], [from]);
   if (dir.stat(path) !== null)
     dir.remove(path, { saveAs: savedCopyPath(storage, clock.wallMs(), node) });
   await storeNote(work, node, null);
@@ -342,13 +359,18 @@ export async function mergeAsEditOf(
   opened: Uint8Array,
 ): Promise<void> {
   await work.transact(async (state) => {
-    const known = state.entries.get(path);
+    const [move] = state.entries.has(path)
+      ? []
+      : movesAmong(await changesWithMoves(work, [path], state));
+    const recorded = state.entries.get(move?.from ?? path);
+    const known = recorded && { ...recorded, path };
     const theirs = known && renderNode(work.replica, known.node, path);
     const mine = fileOnDisk(work.dir, path);
     if (known === undefined || mine === null || theirs?.type !== 'file') return;
     const input = await disputeInputOf(work, state);
     const file = racedFile(input, { known, mine, theirs, olderBase: opened });
     await storeNote(work, known.node, file?.note ?? null);
+    if (move !== undefined) await mergeIntoMoved(work, state, move);
   });
   await work.updateFiles();
 }

@@ -13,6 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import { whyDeleteIgnored } from '../fields/owned.js';
 import { toJson, type FieldOrUnset } from '../fields/field.js';
+import { changesWithMoves } from '../scan/renames.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -22,7 +23,7 @@ import { plainTextOf } from '../text/plainText.js';
 import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
 import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
-import { fileOnDisk, statOf } from '../write/onDisk.js';
+import { compareWithDisk, fileOnDisk, statOf } from '../write/onDisk.js';
 import { isUpToDate } from '../write/upToDate.js';
 import {
   fieldReader,
@@ -46,6 +47,8 @@ import { followPlaces, replacePlaces } from '../race/textPlaces.js';
 export type RaceDispute = {
   readonly node: NodeId;
   readonly path: string;
+  /** The recorded path, if the user has moved the file to `path` and that isn't committed. */
+  readonly from?: string;
   /** Set if the user's side is in these commits, and the file has the winner's. */
   readonly commits?: LostNote;
   /** True for a committed change that merges, and only waits for a strong commit. */
@@ -112,7 +115,7 @@ export async function listDisputes(
   if (!mayHaveRaced) return [];
   const state = await work.treeState();
   const found =
-    changes ?? (await work.status(under?.includes('') ? undefined : under, state)).changes;
+    changes ?? (await changesWithMoves(work, under?.includes('') ? undefined : under, state));
   return disputesAmong(await disputeInputOf(work, state), found);
 }
 
@@ -179,17 +182,22 @@ function disputesAmong(
   changes: readonly UncommittedChange[],
 ): readonly RaceDispute[] {
   // A file may have become unreadable since the scan.
-  return changes.flatMap((change) => orNull(() => disputesOf(input, change)) ?? []);
+  return changes.flatMap((change) => {
+    const [disputes, { from }] = [orNull(() => disputesOf(input, change)) ?? [], change];
+    return from === undefined ? disputes : disputes.map((each) => ({ ...each, from }));
+  });
 }
 
 function disputesOf(
   input: DisputeInput,
-  { path, change }: UncommittedChange,
+  { path, change, from = path }: UncommittedChange,
 ): readonly RaceDispute[] {
   const { replica, state, raced } = input;
-  const known = state.entries.get(path);
+  const recorded = state.entries.get(from);
   if (change === 'added') return disputesOfNewFile(input, path);
-  if (known === undefined || known.type === 'folder' || change === 'moved') return [];
+  if (recorded === undefined || recorded.type === 'folder') return [];
+  const known = { ...recorded, path };
+  if (change === 'moved' && compareWithDisk(input.dir, known).is === 'same') return [];
   const { node } = known;
   const { strong, shown } = replica.view.record(node);
   if (strong === null && !raced.has(node)) return [];

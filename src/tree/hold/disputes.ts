@@ -25,7 +25,8 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import type { Conflict } from '../conflicts/conflicts.js';
 import { commitsOfConflict } from '../conflicts/conflictSides.js';
-import { conflictsInProgramFiles, isProgramFile } from '../conflicts/programConflicts.js';
+import { conflictsInProgramFiles } from '../conflicts/programConflicts.js';
+import { isProgramFile } from '../text/programContent.js';
 import { parentPath } from '../paths/names.js';
 
 export interface Dispute {

@@ -12,7 +12,7 @@ import type { Replica } from '../../repo/replica.js';
 import { hasConflict } from '../conflicts/conflicts.js';
 import { sidesOfConflict } from '../conflicts/conflictSides.js';
 import { lateConflicts } from '../conflicts/lateWork.js';
-import { isProgramFile } from '../conflicts/programConflicts.js';
+import { isProgramFile } from '../text/programContent.js';
 import { replicaShowing } from '../follow/followedTag.js';
 import { NOTHING_HELD } from '../write/held.js';
 import { materialise } from '../write/materialise.js';

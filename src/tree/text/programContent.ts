@@ -7,6 +7,12 @@ import {
   looksLikeNote,
 } from '../../crdt/merge/cautious/programFiles.js';
 import type { Schema } from '../fields/schema.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE } from '../../core/model/op.js';
+import type { Replica } from '../../repo/replica.js';
+import { committedSchema } from '../fields/committedSchema.js';
+import { lastKnownPath } from '../paths/lastPath.js';
+import { renderNode } from './renderFile.js';
 
 /** Plain lists that record what has happened. Others, such as `authorized_keys`, are settings. */
 const RECORDS = /\.(?:log|jsonl|ndjson)$|_history$/i;
@@ -39,6 +45,25 @@ export function isProgramContent(
   const list = listFormatOf(path, texts);
   if (list !== undefined) return list !== 'table' && !RECORDS.test(path);
   return conflictUnitOf(path, texts, () => isAppended || schema.isLog(path)) === 'file';
+}
+
+/** True for code and settings, also deleted ones, and for a folder that has some. */
+export function isProgramFile(replica: Replica, node: NodeId): boolean {
+  const { view } = replica;
+  const [path, content] = [lastKnownPath(view, node), view.content(node)];
+  if (content.kind === 'folder')
+    return (view.children(path) ?? []).some((child) => isProgramFile(replica, child.node));
+  if (content.kind === 'link') return true;
+  const start = content.kind === 'text' ? content.text : firstPiece(replica, node, path);
+  const isExecutable = view.attribute(node, ATTRIBUTE.executable) === true;
+  return isProgramContent(path, start, { schema: committedSchema(replica), isExecutable });
+}
+
+/** The start of a file that doesn't merge, such as a lock file. Null if it isn't here. */
+function firstPiece(replica: Replica, node: NodeId, path: string): Uint8Array | null {
+  const shown = renderNode(replica, node, path);
+  const [piece = null] = shown?.type === 'file' ? shown.pieces() : [];
+  return piece;
 }
 
 /** False for code, settings and tables, where a line that comes back changes what a program does. */
