@@ -12,7 +12,7 @@ export default class Backup extends WnCommand<typeof Backup, BackupResult> {
   static override readonly description =
     'The backup holds all commits, file contents and settings at this moment. Others can work ' +
     'meanwhile. If the file is an older backup of this workspace, wn replaces it once the new ' +
-    'backup is complete. wn replaces no other file. To get the ' +
+    'backup is complete. If that lacks contents, it goes to FILE.incomplete. wn replaces no other file. To get the ' +
     'workspace back, run wn restore-backup.\n\n' +
     'If this copy lacks contents, such as old versions of large files, wn fetches them from its ' +
     'remotes. Old versions go only into the backup, and need no space in this copy. wn takes no new commits, and changes no file. If some stay missing, wn writes the backup without them and exits with 3.\n\n' +

@@ -36,6 +36,7 @@ function groupWith(
   const storage = {
     list: () => Promise.resolve([...files.keys()]),
     read: (path: string) => Promise.resolve(files.get(path) ?? null),
+    readSync: (path: string) => files.get(path) ?? null,
     create: () => Promise.resolve(false),
     remove: (path: string) => Promise.resolve(void files.delete(path)),
   };

@@ -33,7 +33,8 @@ describe('wn commit', function () {
   it('of a path that is ignored takes no folder above it', async () => {
     desk.write('.wnignore', '*.log\n');
     desk.write('new/f.log', 'f\n');
-    assert.equal((await desk.ok('commit', 'new/f.log')).commit, null);
+    const { exit, result } = await desk.run('commit', 'new/f.log');
+    assert.deepEqual([exit, result.commit], [3, null]);
   });
 
   it('takes no folder of a cache that ignores itself, until its rules change', async () => {

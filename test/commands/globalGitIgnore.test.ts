@@ -49,11 +49,12 @@ describe('the global Git ignore file', () => {
     assert.deepEqual(pathsOf((await desk.run('commit')).result), ['a.draft']);
   });
 
-  it('keeps its files out after the command that wn init prints', async function () {
+  it('keeps its files out after the command that the commit prints', async function () {
     needs(this, 'a POSIX shell');
     desk.write('../new/diary.local.md', 'x');
     desk.write('../new/.wnignore', 'no-last-newline');
-    const text = await desk.text('init', '../new');
+    assert.match(await desk.text('init', '../new'), /refused: diary/);
+    const { text } = await desk.run('-C', '../new', 'commit');
     execSync(/on this device: (.*)/.exec(text)?.[1] ?? assert.fail(text));
     await desk.ok('-C', '../new', 'commit');
     assert.doesNotMatch(await desk.text('-C', '../new', 'list'), /diary/);

@@ -22,7 +22,7 @@ describe('the doctor', () => {
       // A reader has no edits, so only the version that it named in a session tells.
       const { ticket } = await desk.ok('invite', '--act', 'read');
       const web = new Machine(desk.root, 'web');
-      await web.ok('join', ticket, web.folder);
+      await web.ok('join', ticket, web.folder, '--config', 'receive.conflicts=take');
       await web.ok('sync');
       const { device } = JSON.parse(web.read('.wn/config'));
       desk.write(`.wn/remotes/programs/${device}`, '0.2.0');

@@ -43,7 +43,7 @@ describe('wn show', function () {
     const shown = await desk.ok('show', 'tasks/');
     const { type, fields, children, body } = shown;
     assert.deepEqual([type, fields, children, body], ['folder', { owner: 'ops' }, 2, null]);
-    const root = await desk.ok('show');
+    const root = await desk.ok('show', '.');
     assert.deepEqual([root.path, root.type, root.created], ['', 'folder', null]);
   });
 

@@ -1,6 +1,6 @@
 /** Each guard holds only its own paths, and has its own answer. */
 import assert from 'node:assert/strict';
-import { renameSync } from 'node:fs';
+import { renameSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { workspaceOfTwo, type Machine } from '../commands/machine.js';
 
@@ -47,6 +47,39 @@ describe('guards and their answers', () => {
     await answer('Leave it on this device');
     assert.deepEqual([lap.has(FILE), lap.has('.env'), desk.has('.env')], [false, true, false]);
   });
+
+  it('sends no held file with the answer about another one', async () => {
+    desk.write('a.log', 'Monday\nTuesday\n');
+    await desk.ok('commit');
+    await run();
+    lap.write('a.log', 'Monday\n');
+    utimesSync(join(lap.folder, 'a.log'), new Date(2020, 0), new Date(2020, 0));
+    lap.write('node_modules/x/i.js', '1\n');
+    await run();
+    assert.equal((await answer('Leave it on this device')).exit, 3);
+    assert.equal(desk.read('a.log'), 'Monday\nTuesday\n');
+  });
+
+  for (const [what, typed, path] of [
+    ['that was renamed', 'd: 5', 'b.yaml'],
+    ['with a secret', `d: ghp_${'7Rk2mQ9xLw4TzB8nVc3YhJ6sDf1GpA5eUo0K'}`, 'a.yaml'],
+  ] as const) {
+    it(`asks about a stale save ${what}`, async () => {
+      const opened = 'host: example.org\nuser: the-admin\nfolder: /var/lib/shop\nd: 4\n';
+      for (const text of [opened, `first: 0\n${opened}`]) {
+        desk.write('a.yaml', text);
+        await desk.ok('commit');
+        await run();
+      }
+      const saved = opened.replace('d: 4', typed);
+      lap.write('a.yaml', saved);
+      assert.match((await run()).text, /a\.yaml: lacks changes/);
+      renameSync(join(lap.folder, 'a.yaml'), join(lap.folder, path));
+      await answer('I meant it');
+      if (path === 'a.yaml') await answer('Share this secret');
+      assert.deepEqual([desk.read(path), lap.has(FILE)], [saved, false]);
+    });
+  }
 
   it('tells a later edit from hundreds that are held', async () => {
     fill('all', 201);

@@ -74,6 +74,7 @@ describe('the check for secrets', () => {
         'app/runner/anchorAccess.ts',
         'app/runner/ownCommits.ts',
       ],
+      'commits only on trial, in memory': ['tree/commit/hookPoints.ts'],
       'repeats what the history has': [
         'repo/restamp.ts',
         'tree/commit/keepEdited.ts',

@@ -252,8 +252,18 @@ describe('a damaged device', () => {
     inWorld(async (world) => {
       const ann = await found(world);
       await ann.ok('rm', 'photo.bin');
+      const kinds = ['backup', 'bundle'];
+      for (const kind of [...kinds, ...kinds]) await ann.ok(kind, `../${kind}`);
+      const files = () => fs.readdirSync(world.root).filter((name) => /^b[au]/.test(name));
+      const older = () => kinds.map((kind) => fs.readFileSync(join(world.root, kind)));
+      const whole = older();
+      assert.deepEqual(files().sort(), kinds);
       damage(ann, PACK);
-      assert.equal((await ann.run('backup', '../backup')).exit, 3);
+      for (const kind of kinds) {
+        const { exit, result } = await ann.run(kind, `../${kind}`);
+        assert.deepEqual([exit, result.file], [3, join(world.root, `${kind}.incomplete`)]);
+      }
+      assert.deepEqual(older(), whole);
       const { exit, result } = await ann.run('fsck', '--repair');
       assert.equal(exit, 16);
       assert.match(result.losses[0], /stored content of photo.bin/);

@@ -78,10 +78,10 @@ export async function backUp(context: Context, name: string): Promise<Outcome<Ba
   const older = await readHeader(file);
   if (older !== null && older.config.workspace !== replica.ws)
     throw notReplacedError(`${file} is the backup of another workspace, ${older.config.name}`);
-  return writeWholeHistory<BackupResult>(context, repository, async (chunks) => {
-    const bytes = await writeStreamAtomically(file, writeBackup(replica, chunks.notStored()));
+  return writeWholeHistory<BackupResult>(context, repository, file, async (chunks, to) => {
+    const bytes = await writeStreamAtomically(to, writeBackup(replica, chunks.notStored()));
     const missing = Math.min(chunks.missing, MISSING_COUNTED_MAX);
-    return { file, bytes, commits: replica.history.commitCount(), missing };
+    return { file: to, bytes, commits: replica.history.commitCount(), missing };
   });
 }
 

@@ -37,7 +37,7 @@ import {
 import { lacksChunks } from '../../tree/write/upToDate.js';
 import { TWO_HISTORIES_TEXT } from '../remotes/advice.js';
 import type { Outcome } from '../workspace/outcome.js';
-import { partlyIfDamaged, writeWholeHistory } from './wholeHistory.js';
+import { incompleteFileOf, partlyIfDamaged, writeWholeHistory } from './wholeHistory.js';
 import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import { checkBeforeSync } from '../sync/healStep.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
@@ -66,13 +66,13 @@ export async function writeBundleFile(
       hint: 'write a whole bundle, without --for',
     });
   }
-  const write = async (fetched?: AsyncIterable<Chunk>): Promise<BundleFileResult> => {
+  const write = async (to: string, fetched?: AsyncIterable<Chunk>): Promise<BundleFileResult> => {
     const parts = writeBundle(new ReplicaStore(replica), memory?.have ?? [], fetched);
-    return { file, bytes: await writeStreamAtomically(file, parts) };
+    return { file: to, bytes: await writeStreamAtomically(to, parts) };
   };
   if (remote === null)
-    return writeWholeHistory(context, repository, (chunks) => write(chunks.notStored()));
-  const result = await write();
+    return writeWholeHistory(context, repository, file, (chunks, to) => write(to, chunks.notStored()));
+  const result = await write(file);
   return (await partlyIfDamaged(repository, result)) ?? partlyIfIncomplete(replica, result);
 }
 
@@ -82,6 +82,10 @@ export async function writeBundleFile(
  * has nothing to lose.
  */
 export function checkReplaceable(file: string, kind: 'bundle' | 'backup'): void {
+  for (const each of [file, incompleteFileOf(file)]) checkKind(each, kind);
+}
+
+function checkKind(file: string, kind: 'bundle' | 'backup'): void {
   try {
     const stat = statSync(file, { throwIfNoEntry: false });
     if (stat === undefined || !(stat.isFile() || stat.isBlockDevice())) return;

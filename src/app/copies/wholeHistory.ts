@@ -1,4 +1,6 @@
 /** Makes a backup or a bundle whole, or gives it the exit code 3. */
+import { existsSync, realpathSync, renameSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { EXIT } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -12,16 +14,53 @@ import { checkOwnSignature } from '../../repo/upkeep/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { dataLosses } from '../results/damage.js';
 import { checkForDamage } from '../workspace/healing.js';
+import { retryWhileHeld } from '../../node/disk/heldFiles.js';
+import { fsyncFolderSync } from '../../node/disk/durable.js';
+
+interface WrittenHistory extends WithOldVersionsLeftOut {
+  readonly file: string;
+}
 
 /**
- * Fetches the contents that this copy lacks, except in omitted folders. Runs `write` in any
- * case, which must put all of `chunks.notStored()` into the file.
+ * Fetches the contents that this copy lacks, except in omitted folders. Runs `write` in any case, which
+ * must put all of `chunks.notStored()` into the file that it is given. That replaces an older `file` only
+ * if it lacks no more than omitted folders, because the older one may have the last copy of a version.
  */
-export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
+export async function writeWholeHistory<Result extends WrittenHistory>(
+  context: Context,
+  repository: Repository,
+  file: string,
+  write: (chunks: ChunksForFile, file: string) => Promise<Result>,
+): Promise<Outcome<Result>> {
+  const older = statSync(file, { throwIfNoEntry: false });
+  if (older?.isFile() !== true || older.size === 0)
+    return (await writeAndJudge(context, repository, (chunks) => write(chunks, file))).outcome;
+  const [target, beside] = [realpathSync(file), incompleteFileOf(file)];
+  const { outcome, hasGaps } = await writeAndJudge(context, repository, (chunks) =>
+    write(chunks, beside),
+  );
+  const isPartly = outcome instanceof ResultWithExitCode;
+  if (isPartly && hasGaps) {
+    const message = say`${outcome.message ?? ''}; the older ${file} stays`;
+    return new ResultWithExitCode(outcome.result, outcome.exit, message);
+  }
+  await retryWhileHeld(() => renameSync(beside, target));
+  fsyncFolderSync(dirname(target));
+  return isPartly
+    ? new ResultWithExitCode({ ...outcome.result, file }, outcome.exit, outcome.message)
+    : { ...outcome, file };
+}
+
+/** Where the successor of an existing file is written, and where it stays if it isn't whole. */
+export function incompleteFileOf(file: string): string {
+  return `${existsSync(file) ? realpathSync(file) : file}.incomplete`;
+}
+
+async function writeAndJudge<Result extends WrittenHistory>(
   context: Context,
   repository: Repository,
   write: (chunks: ChunksForFile) => Promise<Result>,
-): Promise<Outcome<Result>> {
+): Promise<{ readonly outcome: Outcome<Result>; readonly hasGaps: boolean }> {
   const { replica } = repository;
   checkOwnSignature(replica, replica.author.log);
   await examine(repository);
@@ -34,14 +73,14 @@ export async function writeWholeHistory<Result extends WithOldVersionsLeftOut>(
   const isWhole = missing === 0 && oldVersionsLeftOut === 0;
   const result = { ...written, ...(oldVersionsLeftOut > 0 && { oldVersionsLeftOut }) };
   const damaged = await partlyIfDamaged(repository, result);
-  if (damaged !== null) return damaged;
+  if (damaged !== null) return { outcome: damaged, hasGaps: true };
   if (omitted !== null) {
     const message = `the file is written, but lacks ${omitted}; for a whole one, run the command in a copy that has all folders`;
-    return new ResultWithExitCode(result, EXIT.partly, message);
+    return { outcome: new ResultWithExitCode(result, EXIT.partly, message), hasGaps: false };
   }
-  if (isWhole) return partlyIfIncomplete(replica, result);
+  if (isWhole) return { outcome: await partlyIfIncomplete(replica, result), hasGaps: false };
   const message = `the file is written, but lacks some contents: ${chunks.whyIncomplete()}`;
-  return new ResultWithExitCode(result, EXIT.partly, message);
+  return { outcome: new ResultWithExitCode(result, EXIT.partly, message), hasGaps: true };
 }
 
 /** Call this after writing, which leaves out the chunks that don't match their hash. */

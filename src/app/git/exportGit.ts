@@ -36,6 +36,8 @@ export interface GitExportResult extends WithOldVersionsLeftOut {
   readonly tags?: readonly string[];
   /** Tags whose files this copy can't compute, or whose name Git can't have beside another one. */
   readonly tagsLeftOut?: readonly string[];
+  /** Files of which the export lacks a version. Absent if there are none. */
+  readonly lacking?: readonly string[];
 }
 
 interface ExportedTag {
@@ -76,7 +78,7 @@ export async function exportGit(
   return {
     folder,
     commits: script.commits,
-    ...nonEmpty({ tags: [...names].sort(), tagsLeftOut }),
+    ...nonEmpty({ tags: [...names].sort(), tagsLeftOut, lacking: [...script.lacking].sort() }),
     ...(await withOldVersionsLeftOut(replica)),
   };
 }
@@ -102,6 +104,8 @@ interface ExportedFile {
 class FastImportScript {
   /** The number of commits on the branch so far. */
   commits = 0;
+  /** The files with a version whose content this copy can't read. */
+  readonly lacking = new Set<string>();
   /** The files of the branch's newest commit, by path. */
   private readonly files = new Map<string, ExportedFile>();
 
@@ -167,6 +171,7 @@ class FastImportScript {
       if (isSame && !entry.united.some((each) => only.nodes.has(each))) return [];
       const shown = renderNode(now, node, path);
       if (shown !== null && shown.type !== 'symlink' && shown.isPrivate) this.onPrivate();
+      if (shown === null) this.lacking.add(path);
       if (shown === null || shown.type === 'folder') return [];
       const isLink = shown.type === 'symlink';
       const mode = isLink ? '120000' : shown.executable ? '100755' : '100644';

@@ -46,7 +46,7 @@ async function commitOnNotedBranch(
   const moved = await movedHead(repository);
   if (moved === null) return by.commit(options);
   if (unattended === true && force !== true) {
-    const switched = await findSwitch(repository, moved);
+    const switched = await findSwitch(repository, moved, options.automatic ? undefined : under);
     if (switched !== null) return commitBesideSwitch(switched, options, by);
   }
   const committed = await by.commit(options);
@@ -134,7 +134,8 @@ interface BranchSwitch {
 }
 
 /**
- * Null unless Git may have made a change. Files that Git doesn't track were changed by the user.
+ * Null unless Git may have made a change. Files that Git doesn't track were changed by the user, and so
+ * were those that differ from both branches while the branches agree.
  * Deleted files could be either's. If Git can't be asked, any change could be Git's.
  */
 async function findSwitch(
@@ -145,13 +146,20 @@ async function findSwitch(
   if (noted === null || wasRenamed(top, noted, head)) return null;
   const { changes } = await work.status(under);
   if (changes.length === 0) return null;
-  const listed = gitOutputOrNull(location.root, ['ls-files', '-z']);
-  const gits = listed === null ? null : new Set(listed.split('\0'));
+  const filesBy = (...args: string[]): ReadonlySet<string> | null => {
+    const listed = gitOutputOrNull(location.root, args);
+    return listed === null ? null : new Set(listed.split('\0'));
+  };
+  const diff = ['diff', '-z', '--name-only', '--no-renames', '--relative', '--end-of-options'];
+  const gits = filesBy('ls-files', '-z');
+  const switched = filesBy(...diff, noted.replace(/^ref: /, ''), 'HEAD', '--');
+  const edited = switched && filesBy(...diff, 'HEAD', '--');
+  const isUsers = (path: string): boolean => edited?.has(path) === true && !switched!.has(path);
   const isGits = ({ path, change }: UncommittedChange): boolean =>
-    change === 'deleted' || gits === null || gits.has(path);
+    !isUsers(path) && (change === 'deleted' || gits === null || gits.has(path));
   const first =
     changes.find((each) => each.change !== 'added' && isGits(each)) ??
-    changes.find(({ path }) => gits?.has(path) === true);
+    changes.find((each) => gits !== null && isGits(each));
   if (first === undefined) return null;
   // A commit of a folder would take Git's files in it, too. A move may come from a file of Git's.
   const folders = new Set(changes.map(({ path }) => parentPath(path)));
@@ -179,7 +187,8 @@ async function commitBesideSwitch(
 ): Promise<CommitOutcome> {
   if (options.automatic !== true) throw switchError(message, 'nothing was committed');
   const under = byUser.filter((path) => matchesPathFilter(path, options.under));
-  const error = switchError(message, 'only your other changes were committed');
+  const done = under.length > 0 ? 'only your other changes were' : 'nothing was';
+  const error = switchError(message, `${done} committed`);
   return {
     ...(await by.commit({ ...options, under })),
     heldBack: { cause: 'branch', error, paths: byGit },

@@ -27,8 +27,8 @@ export async function askAboutSaves(
     const warning = `${path} lacks changes of another device. Your editor may have shown an old version.`;
     const lines = lackedLines(dropped, revived).map((line) => `  ${escapeTerminal(line)}\n`);
     await stderr.write(messageLine(stderr, warning) + lines.join(''));
-    // A mere Enter must not take back a decision.
-    const question = { text: 'Put those changes back', flag: '--force', isYesUsual: isStrong };
+    // A mere Enter must not take back a colleague's change.
+    const question = { text: 'Put those changes back', flag: '--force', isYesUsual: true };
     const putsBack = await prompter.confirm(context, question);
     const isBack = putsBack && !isStrong && (await putChangesBack(own, save));
     staleSaveAnswers.set(path, putsBack && !isBack);

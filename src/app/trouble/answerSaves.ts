@@ -11,7 +11,7 @@ import {
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { noteReplacedVersions } from '../../tree/text/staleSave.js';
+import { forgetReplacedVersions, noteReplacedVersions } from '../../tree/text/staleSave.js';
 import {
   bytesOfOtherChoice,
   dismissStaleSaveNote,
@@ -91,6 +91,9 @@ export async function answerUncommitted(
   // Where both have changed one place, the commit makes a conflict of it.
   for (const save of putsBack ? ordinary : [])
     staleSaveAnswers.set(save.path, !(await putChangesBack(own, save)));
+  // The answer must last even if the commit leaves the file out for another reason.
+  const meant = new Set(ordinary.map(({ node }) => node));
+  if (!putsBack) await own.transact(() => forgetReplacedVersions(replica.ports.storage, meant));
   const oldNames = changes.flatMap(({ path, from }) => (staleSaveAnswers.has(path) && from) || []);
   const commit = {
     message: null,

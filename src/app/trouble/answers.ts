@@ -9,7 +9,8 @@ import type { Repository } from '../workspace/repository.js';
 import { answerUncommitted, dismissSaves, reverseChoice } from './answerSaves.js';
 import { listQuestions, outdatedQuestionError, type QuestionAnswer } from './questions.js';
 
-const AUTOMATIC = { message: null, unattended: true, automatic: true, leavesAll: true } as const;
+/** As the commits of a schedule, so that an answer sends nothing else that those hold. */
+const AUTOMATIC = { message: null, unattended: true, automatic: true, save: 'automatic', leavesAll: true } as const;
 
 /** Throws `not_found` if the question is no longer open, and the errors of a commit. */
 export async function answerQuestion(
@@ -51,6 +52,7 @@ async function decideChange(
       ...AUTOMATIC,
       message: heldBack.error.message,
       unattended: false,
+      allowed: new Set(heldBack.paths),
     });
     return;
   }

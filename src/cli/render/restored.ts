@@ -28,9 +28,10 @@ export function renderDiscarded(
   revision: string | undefined,
   { dropped, back, mayStillCount }: DiscardedChanges,
   out: TextOutput,
+  isWhole: boolean,
 ): void {
   const { isTerminal, path: shown } = out.style;
-  if (revision !== undefined)
+  if (revision !== undefined && isWhole)
     out.line`The files are as at ${revision}. To keep that:  ${wn('commit')}`;
   const all = new Set(back);
   const tops = back.filter((path) => !isBelowAnyFolder(path, all)).map(shown);

@@ -8,6 +8,7 @@ import { omittedContentsText } from '../../app/results/oldVersions.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { partlyIf, type Outcome } from '../../app/workspace/outcome.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResult> {
   static override readonly purpose = 'files';
@@ -26,7 +27,7 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   };
   static override readonly examples = ['wn export git ~/code/notes'];
   static override readonly reports = true;
-  static override readonly result = '{folder, commits, tags?, tagsLeftOut?, oldVersionsLeftOut?}';
+  static override readonly result = '{folder, commits, tags?, tagsLeftOut?, lacking?, oldVersionsLeftOut?}';
 
   protected async execute(): Promise<Outcome<GitExportResult>> {
     checkIsFolder(this.args.folder);
@@ -47,6 +48,8 @@ function whatIsMissing(result: GitExportResult, omitted: string | null): UserTex
     return `the export lacks ${omitted}; for a whole one, export from a copy that has all folders`;
   if (result.tagsLeftOut !== undefined)
     return say`the export lacks the tags ${result.tagsLeftOut.join(', ')}; Git can’t have both a and a/b, and for other reasons see: ${wn('tag', { show: true }, ['NAME'])}`;
-  if (result.oldVersionsLeftOut === undefined) return null;
-  return 'no remote has the old versions that the export lacks; add one that does, then export again';
+  if (result.oldVersionsLeftOut !== undefined)
+    return 'no remote has the old versions that the export lacks; add one that does, then export again';
+  if (result.lacking === undefined) return null;
+  return say`the export lacks versions of ${firstFew(result.lacking)}, whose content is missing or damaged here; to learn why: ${wn('fsck')}`;
 }

@@ -91,8 +91,8 @@ function whyLogIsLeft(path: string): Advice | null {
       return { message: `${IN_USE}: a program still has ${basename(file)} open`, isInUse: true };
     if (hasPages)
       return {
-        message: `${basename(file)} is left from another database`,
-        repair: 'move that file away',
+        message: `${basename(file)} is left from the database that was there, and may hold its newest rows`,
+        repair: 'move that file away, and keep it',
       };
   }
   return null;

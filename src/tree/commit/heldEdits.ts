@@ -61,7 +61,7 @@ export async function besideHeldEdits(
   places: TrackedFolder,
   scanned: Findings,
   findings: Findings,
-  { under, save, allowedSecrets }: CommitOptions,
+  { under, save, allowed }: CommitOptions,
 ): Promise<Findings> {
   const { replica, state } = places;
   const changes = uncommittedChangesOf(findings);
@@ -69,7 +69,7 @@ export async function besideHeldEdits(
   const needsStrong = new Set(strong.map(({ path }) => path));
   // A script may copy an old build in on purpose.
   const older = (save === 'automatic' ? findRevertingPaths(places, findings) : []).filter(
-    (path) => !needsStrong.has(path),
+    (path) => !needsStrong.has(path) && allowed?.has(path) !== true,
   );
   const earlier = lastingHolds(places);
   const isProgram = (path: string): boolean => {
@@ -99,7 +99,7 @@ export async function besideHeldEdits(
   if (held.some(({ is }) => is === 'cause')) {
     const isCause = new Set(causes);
     for (const { path, change } of changes) {
-      if (change === 'added' || isCause.has(path) || allowedSecrets?.has(path)) continue;
+      if (change === 'added' || isCause.has(path) || allowed?.has(path)) continue;
       const top = (change === 'moved' && outermostMovedFolder(findings.moves, path)) || path;
       const names = [findings.moves.moved.get(top)?.path ?? [], top].flat();
       if (isProgram(path)) held.push({ path, is: 'waiting', names });
@@ -175,7 +175,7 @@ function explained(held: readonly HeldEdit[]): SkippedPath[] {
       }
       case 'older':
         return skippedPath(path, {
-          message: 'is from an older copy, and would take back a change of another device',
+          message: 'is from an older copy, and may take back a change of another device',
           repair: say`to get the newest version back: ${wn('restore', [file])}; if you mean it: ${wn('commit', [file])}`,
         });
       case 'returned':

@@ -2,7 +2,7 @@
 import { nonEmpty } from '../../core/collections.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { keptBackIn } from '../private/keptBack.js';
-import { deletedEntries } from '../scan/leftOut.js';
+import { deletedEntries, withoutChanges } from '../scan/leftOut.js';
 import { packageFoldersAmong } from '../scan/packageFolders.js';
 import type { ScanResult } from '../scan/scan.js';
 import {
@@ -54,7 +54,8 @@ export async function readStatus(
     findChanges({ replica, dir, state }, { ...(under && { under }), memory, isGlance }),
   );
   if (isGlance) await states.tryStore(state, lastNumber, stampsToKeep(state, found, under));
-  const limited = guard?.(state, found, moves) ?? found;
+  const guarded = { found: guard?.(state, found, moves) ?? found, moves };
+  const limited = withoutChanges(guarded, doubtedNewPaths(work, guarded, {})).found;
   const isLong = limited.added.length + limited.modified.length > ITEMS_PER_STEP;
   const findInvalid = () => invalidFilesAfter({ dir, state, schema }, limited, under);
   // If others have deleted a file, too, its delete is no change any more.
@@ -73,7 +74,6 @@ export async function readStatus(
     changes,
     refused: [
       ...limited.refused,
-      ...doubtedNewPaths(work, { found: limited, moves }, {}),
       ...findHeldSaves({ replica, dir, state }, under, changes).map(leftOutAsStale),
       ...unreadableFiles({ replica, dir, state, schema }, { found: limited, moves }),
     ],

@@ -11,7 +11,7 @@ import { decodeText, encodeText } from '../../core/text/textForm.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { matchesPathFilter, skippedPath, type SkippedPath } from '../paths/names.js';
 import { nodesWithRaceNotes } from '../race/raceNotes.js';
-import { withoutChanges } from '../scan/leftOut.js';
+import { deletedEntries, withoutChanges } from '../scan/leftOut.js';
 import type { Findings } from '../scan/moves.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { BaseVersion } from '../snapshot/entry.js';
@@ -53,12 +53,17 @@ export async function besideStaleSaves(
   const { found, moves } = findings;
   const opened = new Map<NodeId, BaseVersion>();
   const earlier = readHeldSaves(storage);
-  if (found.modified.length + earlier.length === 0) return { ...findings, opened };
+  // The hint for a secret has `--force`, so the user must learn what else that would commit.
+  const withSecret = found.refused.flatMap(({ path, guard }) =>
+    guard === 'secret' ? { path, type: 'file', bytes: undefined } : [],
+  );
+  const edited = [...found.modified, ...withSecret];
+  if (edited.length + earlier.length === 0) return { ...findings, opened };
   const replaced = readReplacedVersions(storage, input.nowMs(), input.commitsEachSave);
   const raced = await nodesWithRaceNotes(storage);
   const stale: OldBufferSave[] = [];
   const renamed = found.added.filter(({ path }) => earlier.length > 0 && moves.moved.has(path));
-  for (const { path, type, bytes } of [...found.modified, ...renamed]) {
+  for (const { path, type, bytes } of [...edited, ...renamed]) {
     const entry = moves.moved.get(path) ?? state.entries.get(path);
     if (type !== 'file' || entry?.base == null || raced.has(entry.node)) continue;
     // An editor saves under the name that it has opened.
@@ -81,10 +86,11 @@ export async function besideStaleSaves(
   const strong = new Set(changesNeedingStrong(work, state, changes).map(({ path }) => path));
   const held = stale.filter(({ path }) => !strong.has(path));
 
-  // A hold ends with the commit of its file, or here if its lines are back.
+  // A hold ends with the commit of its file, or here if the file is deleted or has its lines back.
+  const deleted = new Set(deletedEntries(findings).map(({ node }) => node));
   await holdSaves(storage, held.map(heldSaveOf), ({ node, over, isPutBack }) => {
     const entry = state.entryOf(node);
-    if (entry?.hash !== over) return false;
+    if (entry?.hash !== over || deleted.has(node)) return false;
     if (isPutBack) return true;
     if (!matchesPathFilter(entry.path, under) || orNull(() => dir.stat(entry.path)) === null)
       return true;
@@ -165,7 +171,7 @@ function oldBuffersAmong(
     const known = places.state.entryOf(node);
     const newPath = known && (isStrong || replaced.held(known)) && movedTo.get(known.path);
     const entry = newPath ? { ...known, path: newPath } : known;
-    if (!entry || !matchesPathFilter(entry.path, under)) return [];
+    if (!entry || ![entry, known!].some(({ path }) => matchesPathFilter(path, under))) return [];
     return unlessDamaged(() => findOldBuffer(places, entry, replaced, isStrong)) ?? [];
   });
 }

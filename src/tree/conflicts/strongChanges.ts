@@ -4,7 +4,7 @@ import { printText } from '../../core/phrase.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import { findPendingCommits } from '../commit/pendingFiles.js';
-import { inPendingCommit } from '../commit/pendingParts.js';
+import { IN_PENDING_COMMIT, inPendingCommit } from '../commit/pendingParts.js';
 import { ONLY_STRONG } from '../fields/owned.js';
 import { skippedPath, type SkippedPath } from '../paths/names.js';
 import {
@@ -54,9 +54,10 @@ export async function strongChangesAmong(
 /** What a commit has left out, after an exchange that may have moved those files or lost a race. */
 export async function leftOutAfterExchange(
   work: WorkCopyWithoutCommit,
-  refused: readonly SkippedPath[],
+  before: readonly SkippedPath[],
   disputes: readonly RaceDispute[],
 ): Promise<readonly SkippedPath[]> {
+  const refused = await withoutEndedPending(work, before);
   const state = await work.treeState();
   // A path that can't be read, as on a disk that is away, keeps its reason.
   const isThere = ({ path }: SkippedPath): boolean =>
@@ -67,6 +68,17 @@ export async function leftOutAfterExchange(
   if (needStrong.length === 0) return refused;
   const paths = new Set(needStrong.map(({ path }) => path));
   return [...refused.filter((each) => isThere(each) && !paths.has(each.path)), ...needStrong];
+}
+
+/** The exchange may have brought the news that the group has accepted a pending commit. */
+async function withoutEndedPending(
+  work: WorkCopyWithoutCommit,
+  refused: readonly SkippedPath[],
+): Promise<readonly SkippedPath[]> {
+  const wasPending = ({ why }: SkippedPath): boolean => adviceOf(why).message === IN_PENDING_COMMIT;
+  if (!refused.some(wasPending)) return refused;
+  const changed = new Set((await work.status()).changes.map(({ path }) => path));
+  return refused.filter((each) => !wasPending(each) || changed.has(each.path));
 }
 
 /** The hint for a strong commit would bind a file again whose release has just arrived. */

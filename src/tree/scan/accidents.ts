@@ -25,7 +25,7 @@ interface GuardInput {
 export interface NewFileConsent extends SecretConsent {
   /** Lifts every guard, except that for secrets. */
   readonly force?: boolean;
-  /** New paths that the user wants committed, whatever their size. */
+  /** Paths that the user wants committed, whatever their size or age. */
   readonly allowed?: ReadonlySet<string>;
 }
 

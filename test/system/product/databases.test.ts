@@ -118,7 +118,7 @@ describe('a SQLite database', function () {
       for (const destroy of [(file) => fs.writeFileSync(file, 'oops'), fs.rmSync]) {
         destroy(fileOf(ben));
         const { error } = await ben.json(restore, BUSY);
-        assert.match(JSON.stringify(error), /books.db-\w+ is left from another database/);
+        assert.match(JSON.stringify(error), /books.db-\w+ is left from the database that was there/);
       }
       fs.renameSync(log, join(folder, 'old log'));
       await ben.json(restore);

@@ -38,6 +38,11 @@ describe('in a Git work tree', function () {
     git('switch', '-qc', 'topic');
   }
 
+  function changeOnBranch(): void {
+    desk.write('both.md', 'of the topic\n');
+    git('commit', '-qam', 'topic');
+  }
+
   async function expectStopped(...line: readonly string[]): Promise<void> {
     const { exit, failure } = await desk.run(...line);
     assert.deepEqual([exit, failure?.code], [3, 'mass_change'], line.join(' '));
@@ -52,6 +57,7 @@ describe('in a Git work tree', function () {
     it(`a switch that ${what} a file stops commits that nobody watches`, async () => {
       await switched();
       change();
+      git('commit', '-qam', 'topic');
       await expectStopped('commit');
       await expectStopped('sync', '--commit');
       desk.write('trip/plan.md', 'Not in Git.\n');
@@ -69,7 +75,7 @@ describe('in a Git work tree', function () {
       if (format === '--split-index') git('update-index', format);
       else git('update-index', '--index-version', '4');
       await switched();
-      desk.write('both.md', 'of the topic\n');
+      changeOnBranch();
       await expectStopped('commit');
     });
   }
@@ -114,7 +120,7 @@ describe('in a Git work tree', function () {
     await desk.ok('init', '--here');
     await desk.ok('commit');
     git('switch', '-q', 'topic');
-    desk.write('both.md', 'of the topic\n');
+    changeOnBranch();
     await expectStopped('commit');
   });
 
@@ -125,7 +131,7 @@ describe('in a Git work tree', function () {
     await desk.ok('commit');
     git('branch', '-m', 'other');
     git('switch', '-q', 'topic');
-    desk.write('both.md', 'of the other\n');
+    changeOnBranch();
     await expectStopped('commit');
   });
 
@@ -143,7 +149,7 @@ describe('in a Git work tree', function () {
     beforeEach(async () => {
       desk.write('task.md', '---\nstatus: open\n---\nDo it.\n');
       await switched();
-      desk.write('both.md', 'of the topic\n');
+      changeOnBranch();
     });
 
     for (const line of ['commit', 'commit both.md', 'commit .', 'sync -m work', 'close task.md']) {
@@ -171,6 +177,14 @@ describe('in a Git work tree', function () {
       assert.notEqual((await desk.ok('commit', '--allow-mass-change')).commit, null);
       assert.deepEqual(asked, []);
     });
+  });
+
+  it('an edit of a file that both branches have alike is the user’s own', async () => {
+    await switched();
+    changeOnBranch();
+    desk.write('gone.md', 'mine\n');
+    await desk.ok('commit', 'gone.md');
+    await expectStopped('commit');
   });
 
   it('what Git does not know is committed on any branch', async () => {
