@@ -1,7 +1,7 @@
 /** Commits the changes on disk, for `wn commit` and the library. */
 import { restampFutureCommits } from '../../tree/commit/clockAhead.js';
 import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
+import { isAtOrBelow, type SkippedPath } from '../../tree/paths/names.js';
 import { keptBackIn } from '../../tree/private/keptBack.js';
 import { readPrivateRecord } from '../../tree/private/record.js';
 import type { FoundSecret } from '../../tree/scan/secretCheck.js';
@@ -95,7 +95,8 @@ export async function commitFiles(
     { ...committed, refused, ...(remade > 0 && { remade }) },
     mergeNotices({ clashing, secrets: [...secrets.values()], ignored }, untold, { keptBack }),
   );
-  const unmet = ignored.filter(({ path }) => named.includes(path));
+  const leftOut = new Set(refused.map(({ path }) => path));
+  const unmet = ignored.filter(({ path }) => named.includes(path) && !isAtOrBelow(path, leftOut));
   return partlyIf(result, skippedPathsMessage([...refused, ...unmet], result.unwritten ?? []));
 }
 
