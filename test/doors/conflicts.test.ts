@@ -83,7 +83,7 @@ const KINDS: Record<string, Kind> = {
         await ben.ok('sync');
       }
       writeAll(ben, asText('lost'));
-      await ben.ok('commit', '-m', 'deals');
+      assert.equal((await ben.run('commit', '-m', 'deals')).exit, 3);
     },
   },
   'a typed-over text': {

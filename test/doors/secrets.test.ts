@@ -218,6 +218,7 @@ describe('a token', () => {
       };
       assert.deepEqual(await claimAndPaste('ci.yml'), [3, false]);
       ann.write('ci.yml', FILES['ci.yml']);
+      await ann.ok('release', 'ci.yml');
       chmodSync(join(ann.folder, 'ci.yml'), 0o600);
       await ann.ok('commit');
       assert.deepEqual(await claimAndPaste('a.md'), [3, false]);

@@ -168,7 +168,7 @@ describe('guards and their answers', () => {
       ['code/a.c', /code holds a repository/],
     ] as const)
       assert.match(await lap.text('status', path), why);
-    assert.equal((await lap.ok('commit', 'docs/out/a.md')).ignored.length, 1);
+    assert.equal((await lap.run('commit', 'docs/out/a.md')).result.ignored.length, 1);
     lap.write('docs/.wnignore', '!/out\n');
     assert.notEqual((await lap.ok('commit', 'docs/out/a.md')).commit, null);
   });

@@ -51,12 +51,12 @@ describe('what cron mails', () => {
     for (let n = 0; n < 13; n++) lap.remove(`all/${n}.md`);
     assert.match((await cron())[1], /13 of 15 files/);
     lap.remove('all/13.md');
-    assert.deepEqual(await cron(), [1, '']);
+    assert.deepEqual(await cron(), [3, '']);
     await lap.ok('config', 'commit.newFileBytesMax', '10');
     lap.write('large.txt', 'more than ten bytes\n');
     assert.match((await cron())[1], /large\.txt/);
     lap.write('large.txt', 'many more than ten bytes\n');
-    assert.deepEqual(await cron(), [1, '']);
+    assert.deepEqual(await cron(), [3, '']);
   });
 
   it('has a failure when it is no longer tolerated', async () => {

@@ -57,7 +57,7 @@ for (const [name, run] of Object.entries(RUNS))
         ben.write('rota.md', rota('free', 'ben'));
         await run(ben);
         const { exit, failure } = await ben.run('commit', '--strong', 'rota.md');
-        assert.equal(exit, 14);
+        assert.deepEqual([exit, failure!.code], [3, 'stale_save']);
         assert.match(failure!.message, /Monday: ann/);
       }));
 

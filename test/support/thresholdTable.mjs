@@ -223,7 +223,7 @@ export const KEPT_REAL = {
     'tree/commit/replacement.ts': 'SMALL_EDIT_SHARE',
     'tree/history/mixedTexts.ts': 'STEPS_TARGET',
     'tree/identity/byContent.ts': 'FILES_PER_KEY_MAX',
-    'tree/secrets/encryptedFiles.ts': 'GONE_KEPT_MAX',
+    'tree/scan/encryptedFiles.ts': 'GONE_KEPT_MAX',
     'tree/text/staleSaveNotes.ts': 'RESTORED_NOTES_PER_FILE_MAX',
   },
   'sizes a cache or buffer that outlives a test': {
@@ -240,6 +240,8 @@ export const KEPT_REAL = {
     'node/disk/publishedLink.ts': 'FSYNCS_AT_ONCE',
     'node/workDir/jobFolder.ts': 'REMOVALS_PER_PAUSE',
     'repo/log/sealed.ts': 'BLOCKS_AT_ONCE',
+    'tree/history/savedVersions.ts': 'PIECE_BYTES',
+    'tree/scan/fileSecrets.ts': 'SMALL_BYTES_MAX SHORT_PIECE_BYTES',
   },
   'a size, an estimate or a factor, and no threshold': {
     'core/limits.ts': 'RENEWALS_PER_LEASE',
