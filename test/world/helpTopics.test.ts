@@ -84,7 +84,9 @@ class Reader {
     }
     await this.#waitWithCron(command);
     this.#transcript += command.output;
-    assert.equal(command.answer?.exit, 0, this.#transcript);
+    // A schedule tries its logins in a real process, which reaches no simulated host. `runCron` checks them.
+    const isUntried = argv.includes('--using') && /scheduled runs may fail/.test(command.output);
+    assert.equal(command.answer?.exit, isUntried ? 3 : 0, this.#transcript);
     if (argv.includes('--using')) this.#scheduled.set(machine, cwd);
     if (argv.includes('--remove')) this.#scheduled.delete(machine);
     if (argv.includes('--out')) this.#carry(argv[argv.indexOf('--out') + 1]!);

@@ -31,7 +31,7 @@ export function renewalByRecovery(
   const addresses = [...expired, ...others].map(({ address }) => server ?? address);
   return joinTexts(
     [
-      wn('anchors recover'),
+      wn('anchors recover', { skip: 100 }),
       ...uniqueTexts(
         expired.map(({ device }) => renewalCommand(expiredMemberOf(replica, device)!)),
       ),

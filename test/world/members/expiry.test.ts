@@ -123,7 +123,7 @@ describe('an expired membership', () => {
         await follow(ann, renewal);
         assert.equal((await ann.ok('status')).group.rightless, undefined);
         await ann.ok(...NUMBER);
-        assert.match(ann.read('t.md'), /n: 2/);
+        assert.match(ann.read('t.md'), /n: 102/);
       }));
   }
 

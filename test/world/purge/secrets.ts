@@ -46,7 +46,7 @@ export async function writeMoreSecrets(ann: SimMachine): Promise<string> {
   ann.write('private/SECRET-created.md', 'SECRET-body\n');
   ann.write('made.md', 'Made by the group.\n');
   await ann.ok('commit', '--strong');
-  ann.write('other.md', `${OTHER}\nThree.\n`);
+  ann.write('other.md', `${ann.read('other.md')}\nThree.\n`);
   return (await ann.ok('commit', '-m', 'the word is SECRET-message')).commit;
 }
 
