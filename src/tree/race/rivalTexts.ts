@@ -23,6 +23,8 @@ export interface RivalText {
   readonly at: Stamp;
   /** The text that it is an edit of. Null if that isn't known. */
   readonly base: string | null;
+  /** True if it has lost a race. If the group has decided `base` itself, that disputes the whole edit. */
+  readonly isOverruled?: boolean;
   /** The places of `base` whose conflict with this text was never decided. */
   readonly disputed?: readonly OpenClash[];
   /**
@@ -97,7 +99,7 @@ function overruledTexts(replica: Replica, node: NodeId): Found {
     if (after?.kind !== 'text') return passer ? [] : [null];
     const { at } = writes.findLast((write) => stampLog(write.at) === lost.log)!;
     const base = before?.kind === 'text' && before.text !== '' ? before.text : null;
-    return { text: after.text, at, base, ...passedBy(replica, node, passer) };
+    return { text: after.text, at, base, isOverruled: true, ...passedBy(replica, node, passer) };
   });
 }
 

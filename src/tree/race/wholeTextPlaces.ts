@@ -72,7 +72,8 @@ function withoutChangedPlaces(
   const isFree = ({ range }: OpenClash): boolean =>
     !disputed.some((other) => rangesOverlap(other.range, range));
   const clashes = [...disputed, ...left.filter(isFree)];
-  const rest = { ...rival, base, text: mergedWholeText({ text: base, clashes }), disputed };
+  const text = mergedWholeText({ text: base, clashes });
+  const rest = { text, at: rival.at, base, disputed, passedAt: base };
   return placesAgainst(replica, node, shown, [rest]).clashes.length > 0 ? rest : null;
 }
 
@@ -262,8 +263,10 @@ function mergeWithRival(
   replica: Replica,
   node: NodeId,
   text: string,
-  { base, text: edit }: Pick<RivalText, 'base' | 'text'>,
+  { base, text: edit, isOverruled = false }: Pick<RivalText, 'base' | 'text' | 'isOverruled'>,
 ): TextWithPlaces {
+  // Ordinary edits that end at their base, such as an edit and its undo, contradict nothing.
+  if (base === text && !isOverruled) return { text: edit, places: [] };
   const [path, rules] = [replica.view.pathOf(node) ?? '', committedSchema(replica)];
   return mergeLostEdit(path, rules, { base, decided: text, edit });
 }
