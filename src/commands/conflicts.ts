@@ -48,7 +48,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'While a file of code or settings has a conflict, it is the one author’s whole version that ' +
     'lacks the fewest changed lines. The other changes are listed as waiting, and go into the file when you have resolved its last conflict with --resolve. ' +
     'If you edit the conflict instead, they stay listed: lost takes them, and kept drops them. ' +
-    'mine takes only those of this device, and theirs only the others.\n\n' +
+    'mine and theirs are refused while a change by somebody else is among them.\n\n' +
     'A file that the group has ever decided also shows one author’s whole version. Your choices stay in this ' +
     'copy until its last place is resolved. One commit then writes them, and all changes that wait.\n\n' +
     'With --mergetool, each file with conflicts opens in the tool that Git’s merge.tool names, and ' +
@@ -158,7 +158,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
 
   private async openTool(request: ConflictRequest): Promise<Outcome<ResolvedResult>> {
     const { context, repository, path, flags } = request;
-    const committer = committerOf(context, repository, flags);
+    const committer = committerOf(context, repository, { ...flags, isAnswer: true });
     const options = { path, toolName: this.flags.tool };
     const outcome = await resolveWithTool(context, repository, committer, options);
     const { committed, resolved, unresolved, decided } = outcome;

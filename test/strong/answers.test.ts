@@ -82,7 +82,7 @@ describe('an answer to a disputed line', () => {
 });
 
 describe('an answer to a line that only waits', () => {
-  const TAKEN = { mine: '0', kept: '0', theirs: 'ben', lost: 'ben' };
+  const TAKEN = { kept: '0', lost: 'ben' };
   for (const [kind, [answer, b]] of combinations(KINDS, Object.entries(TAKEN)))
     it(`${answer}, in a text that is ${kind}`, () =>
       afterRace(
@@ -94,6 +94,8 @@ describe('an answer to a line that only waits', () => {
           const a = kind === 'ordinary' ? 'typed' : 'ann';
           type(ann, { a });
           await ann.ok('commit');
+          for (const word of ['mine', 'theirs'])
+            assert.equal((await ann.run('conflicts', FILE, '--resolve', word, ...level)).exit, 1);
           await ann.ok('conflicts', FILE, '--line', '5', '--resolve', answer, ...level);
           assert.match(await known(ann), /c=ben/);
           await ann.ok('conflicts', FILE, '--line', '7', '--resolve', 'lost', ...level);
@@ -116,14 +118,14 @@ describe('an edit of another line', () => {
             for (const line of [/a=ben/, /c=ben/, /d=cy/]) assert.match(await known(who), line);
         }));
 
-  it('leaves the lines with their author if it makes a released text strong again', () =>
-    afterRace('released', { a: 'ben', c: 'ben' }, async ({ ben, cy, syncAll }) => {
-      for (const level of [[], ['--strong']]) {
-        type(cy, { d: `cy${level.length}` });
-        await cy.ok('commit', ...level);
-        await syncAll();
-      }
-      await assertStillWithBen(ben);
+  it('makes a released text strong again only after a choice', () =>
+    afterRace('released', { a: 'ben', c: 'ben' }, async (trio) => {
+      const { cy } = trio;
+      type(cy, { d: 'cy' });
+      assert.equal((await cy.run('commit', '--strong')).exit, 14);
+      await cy.ok('conflicts', FILE, '--resolve', 'kept');
+      await cy.ok('commit', '--strong');
+      await assertSettled(trio, { a: 'ann', c: 'ben', d: 'cy' });
     }));
 
   it('comes before a choice, under the file’s new name', () =>

@@ -4,7 +4,7 @@ import { WnError } from '../../core/errors.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { rivalWrites } from '../../tree/conflicts/authorsSide.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
 import { authorOfWrite } from '../../tree/conflicts/chooseSide.js';
@@ -56,6 +56,7 @@ export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = 
         },
       );
     }
+    if (answer.take === 'mine' || answer.take === 'theirs') refuseOthersWaiting(request, listed);
     const choice =
       answer.take === 'author'
         ? {
@@ -64,7 +65,7 @@ export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = 
               answer.isAuthor(authorOfWrite(repository.replica, node, at)),
           }
         : answer;
-    const committer = committerOf(context, repository, flags);
+    const committer = committerOf(context, repository, { ...flags, isAnswer: true });
     const outcome = await resolveConflicts(
       repository.work,
       { path, matches: matcherOf(request), choice },
@@ -81,6 +82,31 @@ export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = 
     };
   },
 };
+
+/**
+ * A change that waits has no rival, so `mine` would drop somebody's lines although the user has written
+ * nothing there. One such change refuses the answer for a whole folder, too.
+ */
+function refuseOthersWaiting(
+  { flags: { line } }: ConflictRequest,
+  listed: readonly SourceConflict<ConflictResult>[],
+): void {
+  const waiting = listed
+    .map(({ result }) => result)
+    .find(({ isWaiting, mine, lost }) => isWaiting && mine !== lost[0]?.value);
+  if (waiting === undefined) return;
+  const { path, needsStrong: strong } = waiting;
+  const answer = (resolve: string): UserText =>
+    wn('conflicts', [workspacePath(path)], { line, resolve, strong });
+  throw new WnError(
+    'invalid',
+    `mine and theirs don’t apply to ${path}, where somebody else’s changes wait`,
+    {
+      safe: 'nothing was changed',
+      hint: say`to take them: ${answer('lost')}; to drop them: ${answer('kept')}`,
+    },
+  );
+}
 
 function matcherOf(request: ConflictRequest): (conflict: Conflict) => boolean {
   // Scripts know the conflict of a whole text as that of the field `body`.

@@ -22,6 +22,8 @@ export interface CommitLevelFlags {
   readonly expect?: readonly string[] | undefined;
   /** The file of the expectations that name none. */
   readonly changedPath?: string | undefined;
+  /** True if the commit is the user's answer to conflicts. */
+  readonly isAnswer?: boolean;
 }
 
 /** Commits either the edits that a command makes (`change`) or the changes on disk (`commit`). */
@@ -41,8 +43,9 @@ export function committerOf(
   if (!strong && token === undefined) return repository.own;
   const group = new ConsensusClient(context, repository);
   if (token !== undefined) context.shared.handIn ??= prepareHandIn(group, token, timeoutMs);
+  const { changedPath, isAnswer } = flags;
   if (strong || token === undefined)
-    return new StrongCommitter(group, { expect, token, timeoutMs, changedPath: flags.changedPath });
+    return new StrongCommitter(group, { expect, token, timeoutMs, changedPath, isAnswer });
   return new FencedCommitter(group, token, timeoutMs);
 }
 

@@ -41,7 +41,7 @@ export function closeReopenedConflicts(
   }
 }
 
-/** Names the edits whose conflict this draft closes, although its texts lack them. */
+/** Names the edits that have lost a race, and that the texts of this draft still lack. */
 export function missingEditWarnings(work: WorkCopy, draft: StrongDraft): readonly string[] {
   const { replica } = work;
   return draft.writes.flatMap((write) => {
@@ -51,6 +51,7 @@ export function missingEditWarnings(work: WorkCopy, draft: StrongDraft): readonl
     const overruled = new Set(overruledCommits(replica, node).map(({ log }) => log));
     return (wholeTextPlaces(replica, node)?.rivals ?? []).flatMap((rival) => {
       const log = stampLog(rival.at);
+      if (!overruled.has(log)) return [];
       if (log === replica.author.log && readLostNotes(replica).get(node)?.isReopened) return [];
       const merged = withRivalEdit(replica, node, value, rival);
       const lines = lineReplacements(value, merged).flatMap(({ range, by }) =>
@@ -64,9 +65,7 @@ export function missingEditWarnings(work: WorkCopy, draft: StrongDraft): readonl
       const more = lines.length > QUOTED_LINES_MAX ? ', and more' : '';
       const quoted = lines.slice(0, QUOTED_LINES_MAX).join(', ') + more;
       const lacks = `${replica.view.pathOf(node)} lacks an edit by ${author}`;
-      return overruled.has(log)
-        ? `${lacks} that has lost a race: ${quoted}; its author can still commit it`
-        : `${lacks}, whose conflict your commit has closed: ${quoted}`;
+      return `${lacks} that has lost a race: ${quoted}; its author can still commit it`;
     });
   });
 }

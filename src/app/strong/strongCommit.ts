@@ -64,6 +64,7 @@ import { withMoves, withOldPaths } from './renamedFiles.js';
 import { commitAgainHint, followingMoves, refuseDisputes } from './lostRaces.js';
 import { settleOldBuffers, overruledByForce } from './oldBuffers.js';
 import { watchDecidedLines } from './touchedDecisions.js';
+import { refuseUndecidedTexts } from './undecidedTexts.js';
 import { warnEvenIfQuiet } from '../workspace/context.js';
 import { forgetReplacedVersions, replacedBasesOfAnyAge } from '../../tree/text/staleSave.js';
 import { mergeBeforeForce, mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
@@ -75,6 +76,8 @@ export interface StrongCommitOptions extends CommitConditions {
   readonly nonce?: Uint8Array | undefined;
   /** True for a `change` that writes wn's own records, which `hooks.check` doesn't judge. */
   readonly skipsCheck?: boolean;
+  /** True for the user's answer to the conflicts of the written files. */
+  readonly isAnswer?: boolean | undefined;
 }
 
 export const NOTHING_COMMITTED = { commit: null, ops: 0, refused: [], materialised: null } as const;
@@ -193,6 +196,8 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       const plan = await this.group.write(async () => {
         const refused = await own.plan(draft, options, async () => {
           saves = await addSavesToDraft(replica, draft, options);
+          if (!this.options.isAnswer)
+            refuseUndecidedTexts(replica, draft, options.restored !== undefined);
           closeReopenedConflicts(replica, draft, options.under);
           lastSeq = newestOwnSeq(replica);
           if (draft.size > 0) this.endDeciding ??= await beginDeciding(replica.ports.storage);
@@ -260,10 +265,11 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
 
   private async put(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
     await this.prepare(message);
-    const { own } = this.group.repository;
+    const { own, replica } = this.group.repository;
     const draft = this.newDraft();
     const plan = await this.group.write(async () => {
       const planned = { refused: await own.plan(draft, fill), ...this.guard(draft, NO_SAVES) };
+      if (!this.options.isAnswer) refuseUndecidedTexts(replica, draft);
       const { nonce, writes, later: edits } = draft;
       if (this.options.skipsCheck !== true) await checkStrongChange(own, { nonce, writes, edits });
       return planned;

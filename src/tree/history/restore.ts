@@ -7,7 +7,7 @@
  * `readSavedVersion`. Other uncommitted changes stay as they are. A commit moves `@`, so nothing is
  * committed until all content was read. So after damage is repaired, the same command works.
  */
-import { withHint, WnError } from '../../core/errors.js';
+import { hasReason, withHint, WnError } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { forEachPiece, stepAfterPiece } from '../../core/progress.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
@@ -390,9 +390,11 @@ async function commitRestored(
 /** For the errors whose own hint says that nothing has changed. Null for others. */
 function nextStep(
   replica: Replica,
-  { code }: WnError,
+  error: WnError,
   { message, under = [] }: CommitOptions,
 ): UserText | null {
+  const { code } = error;
+  if (hasReason(error, 'open_conflicts')) return null;
   if (code === 'conflict' || code === 'no_quorum')
     return say`try again: ${wn('commit', { strong: true, m: message }, under.map(workspacePath))}`;
   if (code === 'clock') return say`once the clocks agree: ${wn('commit')}`;
