@@ -132,9 +132,11 @@ export interface ShownField {
   readonly at: Stamp;
   /** Concurrent values that lost, including those of other types at this path. Newest first. */
   readonly losers: readonly FieldLoser[];
+  /** Set for a version of a file that was edited during its conflict: when its author wrote it. */
+  readonly startedAt?: Stamp;
 }
 
-export interface FieldLoser extends Loser {
+export interface FieldLoser extends Loser, Pick<ShownField, 'startedAt'> {
   readonly type: AnyFieldType;
   /** Set for a version of a file that several people have edited: the last edits of the others. */
   readonly alsoAt?: readonly Stamp[];

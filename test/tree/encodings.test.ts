@@ -69,8 +69,8 @@ describe('tree, where a file changes its encoding', () => {
         await bothCommit(order());
         assert.deepEqual(sides(bea), ['caf\u00e9\n', 'caf\u00e9\ntyped\n']);
         assert.deepEqual(sides(ann), sides(bea));
-        const utf8 = Buffer.from('caf\u00e9\ntyped\n').toString('latin1');
-        assert.equal(await settle(take), take === 'mine' ? utf8 : 'caf\u00e9\n');
+        // The conversion clashes with nothing, so either answer keeps it.
+        assert.equal(await settle(take), take === 'mine' ? 'caf\u00e9\ntyped\n' : 'caf\u00e9\n');
       }
     });
 
@@ -82,16 +82,16 @@ describe('tree, where a file changes its encoding', () => {
         await bothCommit(order());
         assert.deepEqual(sides(bea), ['caf\u00e9\n', 'caf\u00e9\ntyped\n']);
         assert.deepEqual(sides(ann), sides(bea));
-        const utf8 = Buffer.from('caf\u00e9\n').toString('latin1');
-        assert.equal(await settle(take), take === 'mine' ? 'caf\u00e9\ntyped\n' : utf8);
+        const wanted = take === 'mine' ? 'caf\u00e9\ntyped\n' : 'caf\u00e9\n';
+        assert.equal(await settle(take), Buffer.from(wanted).toString('latin1'));
       }
     });
   }
 
   const [old, plain, typed] = ['caf\u00e9\nold\n', 'caf\u00e9\n', 'caf\u00e9\ntyped\n'];
-  for (const [what, before, first, second] of [
-    ['whole that was written before a text arrived', latin1(old), plain, latin1(typed)],
-    ['text that was typed before a whole arrived', old, latin1(plain), typed],
+  for (const [what, before, first, second, mine = second] of [
+    ['whole that was written before a text arrived', latin1(old), plain, latin1(typed), typed],
+    ['text that was typed before a whole arrived', old, latin1(plain), typed, latin1(typed)],
     ['text that arrived before a whole was committed', old, typed, latin1(plain)],
     ['text of a whole that was written anew', latin1(old), typed, latin1('x\u00e9\n')],
   ] as const) {
@@ -107,7 +107,7 @@ describe('tree, where a file changes its encoding', () => {
       const both = [first, second].map((side) => (typeof side === 'string' ? side : asText(side)));
       assert.deepEqual([...sides(bea)].sort(), both.sort());
       assert.deepEqual(sides(ann), sides(bea));
-      assert.equal(await settle('mine'), Buffer.from(second).toString('latin1'));
+      assert.equal(await settle('mine'), Buffer.from(mine).toString('latin1'));
     });
   }
 

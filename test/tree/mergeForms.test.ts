@@ -1,6 +1,5 @@
 /** Concurrent changes of one file that are stored in different forms: text, fields or bytes. */
 import assert from 'node:assert/strict';
-import { encodeWith } from '../../src/core/text/encodings.js';
 import { moveWorknode } from '../../src/tree/commit/edit.js';
 import { setFields } from '../../src/tree/commit/setFields.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
@@ -116,9 +115,13 @@ describe('merging a text in other encodings', () => {
     for (const [to, after] of Object.entries(WRITERS)) {
       if (from === 'UTF-8' && to === from) continue;
       it(`keeps an edit in ${from} when the other side saves in ${to}`, async () => {
+        const crosses = from !== to && [from, to].includes('Windows-1252');
+        const last = crosses ? 'plain' : '\u00e4';
+        const [edited, merged] = [note('a', last), note('top', last)];
         if (from !== to)
-          await assertMerges('n.txt', before(base), after(base), before(bottom), after(bottom));
-        await assertMerges('n.txt', before(base), after(top), before(bottom), after(both));
+          await assertMerges('n.txt', before(base), after(base), before(edited), after(edited));
+        await assertMerges('n.txt', before(base), after(top), before(edited), after(merged));
+        if (crosses) await assertListed('n.txt', before(base), after(base), before(bottom));
       });
       if (from === to) continue;
       it(`has the text once if both sides convert it from ${from} to ${to}`, () =>
@@ -126,16 +129,23 @@ describe('merging a text in other encodings', () => {
     }
   }
 
-  it('finds the code page from the converted version', () => {
-    const cyrillic = (text: string) => encodeWith('windows-1251', text)!;
-    const [tea, more] = ['\u0447\u0430\u0439\n', '\u0447\u0430\u0439\n\u0440\u0438\u0441\n'];
-    return assertMerges('n.txt', cyrillic(tea), tea, cyrillic(more), more);
+  it('guesses no code page, although the converted letters fit one', () => {
+    const guests = 'name,room\nNov\u00e1k,1\nSmith,2\n';
+    // "Dvořák" in Windows-1250.
+    const added = Buffer.from(`${guests}Dvo\xf8\xe1k,3\n`, 'latin1');
+    return assertListed('n.csv', Buffer.from(guests, 'latin1'), guests, added);
   });
 
-  it('keeps UTF-8 if the code page lacks a new character', () => {
-    const edited = note('a', '\u2192');
-    return assertMerges('n.txt', base, WRITERS['Windows-1252']!(base), edited, edited);
+  it('merges an ASCII line between converted lines, in any code page', async () => {
+    const settings = (tea: string, size: number) => `a=${tea}\nsize=${size}\nb=${tea} 2\n`;
+    const [old, converted] = ['\xf7\xe0\xe9', '\u0447\u0430\u0439'];
+    const [was, edited] = [1, 2].map((size) => Buffer.from(settings(old, size), 'latin1'));
+    await assertMerges('n.ini', was!, settings(converted, 1), edited!, settings(converted, 2));
+    await assertMerges('n.ini', settings(converted, 1), was!, settings(converted, 2), edited!);
   });
+
+  it('lists an ASCII file to which the sides add letters in different encodings', () =>
+    assertListed('n.txt', 'a\n\nb\n', '\u00e4\n\nb\n', Buffer.from('a\n\n\xf6\n', 'latin1')));
 
   it('merges a field with a conversion', () => {
     const [was, is] = ['todo', 'done'].map((status) => `---\nstatus: ${status}\n---\n${base}`);

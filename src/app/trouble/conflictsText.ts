@@ -163,7 +163,8 @@ function describe(conflict: ConflictResult): Description {
       if (conflict.isWaiting) return describeWaiting(conflict);
       const other = conflict[sideOf(conflict, false)];
       const taken = lost.find(({ value }) => isDeepStrictEqual(value, other)) ?? lost[0];
-      const keep = waiting.length > 0 ? 'Keep this version' : 'Keep the file as it is';
+      const keep =
+        waiting.length > 0 || kind === 'body' ? 'Keep this version' : 'Keep the file as it is';
       const canJoin = place !== undefined && !isDataFile(path);
       return {
         paragraphs: [

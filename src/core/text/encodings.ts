@@ -11,12 +11,6 @@ export type Encoding = 'ascii' | 'utf-8' | 'utf-16le' | 'utf-16be' | 'legacy';
 /** Maps each byte to one character, so that it keeps the bytes of any code page. */
 export const BYTES_AS_CHARACTERS = 'bytes';
 
-/** The usual code pages, most common first. */
-export const CODE_PAGES: readonly string[] = [
-  ...[1252, 1250, 1251, 1253, 1254, 1255, 1256, 1257].map((page) => `windows-${page}`),
-  ...['iso-8859-15', 'iso-8859-2', 'macintosh', 'koi8-r', 'shift_jis', 'gbk', 'big5', 'euc-kr'],
-];
-
 /** Bytes 0x80 to 0x9f of Windows-1252. Some versions of Node.js decode them as control characters. */
 const WINDOWS_1252 =
   '\u20ac\x81\u201a\u0192\u201e\u2026\u2020\u2021\u02c6\u2030\u0160\u2039\u0152\x8d\u017d\x8f' +
@@ -84,18 +78,9 @@ export function decodeSettingsFile(bytes: Uint8Array): string {
   return lines.join('\n');
 }
 
-/** Null if the code page lacks one of the characters, or needs several bytes for it. */
-export function encodeWith(label: string, text: string): Uint8Array | null {
-  if (label === 'utf-8' || label === 'ascii') return Buffer.from(text, 'utf8');
+/** `label` is a Unicode encoding, or `BYTES_AS_CHARACTERS` for a text that was decoded that way. */
+export function encodeWith(label: string, text: string): Uint8Array {
   if (label === 'utf-16le') return Buffer.from(text, 'utf16le');
   if (label === 'utf-16be') return Buffer.from(text, 'utf16le').swap16();
-  const codes = new Map<string | null, number>();
-  for (let code = 0; code < 256; code += 1) codes.set(decodeWith(label, Uint8Array.of(code)), code);
-  const bytes = new Uint8Array(text.length);
-  for (let at = 0; at < text.length; at += 1) {
-    const code = codes.get(text[at]!);
-    if (code === undefined) return null;
-    bytes[at] = code;
-  }
-  return bytes;
+  return Buffer.from(text, label === BYTES_AS_CHARACTERS ? 'latin1' : 'utf8');
 }

@@ -2,7 +2,7 @@
  * A save of a text that has had whole versions replaces only the version that was on disk. Programs
  * write exports without looking, so their next run must not decide a conflict, or undo an arrival.
  */
-import { stampLog } from '../../core/model/hlc.js';
+import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import { BODY_FIELD_PATH, type Op } from '../../core/model/op.js';
 import { register, type RegisterEntry } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
@@ -12,23 +12,35 @@ import { newestEditStamp } from '../../repo/fold/api.js';
 import { nodeAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { bodyWriteOps } from '../text/contentSides.js';
-import { textOfBytes } from '../text/mergeBytes.js';
+import { makeFieldOp } from '../fields/fieldOps.js';
+import { bodyWriteOps, bytesOfWhole, hasContentConflict } from '../text/contentSides.js';
+import { baseOfEntry } from '../text/editedBase.js';
+import { isSmallEdit, textOfBytes } from '../text/mergeBytes.js';
 import { hasHadWholeText } from '../text/rewrites.js';
 import { firstStampOfVersion } from '../text/versionAuthors.js';
+import { stampOfTextOp } from '../text/wholeTextWrites.js';
 import { bytesBefore, wholeWriteWithHash } from '../write/mergeWholeContent.js';
-import { fileHashOfBodyValue } from '../write/upToDate.js';
+import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
 
 /** `hidden` has the versions that exist only in the hidden text, newest first. They become whole versions. */
 export function bodyOpsKeepingRivals(
   replica: Replica,
-  { node, hash }: Pick<TreeEntry, 'node' | 'hash'>,
+  known: TreeEntry,
   value: Value | undefined,
   hidden: readonly Value[],
 ): readonly Op[] {
+  const { node, hash } = known;
   const isRival = (other: Value | undefined): boolean =>
     other !== undefined && fileHashOfBodyValue(other) !== hash;
   const { entries } = fieldState(replica.view.record(node).fields, BODY_FIELD_PATH, register);
+  if (!hasContentConflict(replica, node)) {
+    const isReplaced = !entries.some((entry) => fileHashOfBodyValue(entry.value) === hash);
+    if (!isReplaced || isUpToDate(replica, known))
+      return bodyWriteOps(replica, node, value, (entry) => isRival(entry.value));
+    // Another version has arrived. Naming the edited one gives the answer to their conflict its base.
+    const replaces = stampsOnDisk(replica, known);
+    return [makeFieldOp(replica, node, BODY_FIELD_PATH, register, { replaces, value })];
+  }
   const authorOf = ({ at }: RegisterEntry): string =>
     stampLog(firstStampOfVersion(replica, node, at));
   const rivals = entries.filter((entry) => isRival(entry.value));
@@ -36,15 +48,23 @@ export function bodyOpsKeepingRivals(
   const isOnlyOfColleague = (entry: RegisterEntry): boolean =>
     value !== undefined &&
     entry.value !== undefined &&
-    ![replica.author.log, ...rivals.map(authorOf)].includes(authorOf(entry));
+    ![replica.author.log, ...rivals.map(authorOf)].includes(authorOf(entry)) &&
+    !isSmallEdit(bytesOfWhole(replica, entry.value), bytesOfWhole(replica, value));
   const stays = (entry: RegisterEntry): boolean => isRival(entry.value) || isOnlyOfColleague(entry);
   return bodyWriteOps(replica, node, value, stays, hidden.filter(isRival));
 }
 
+function stampsOnDisk(replica: Replica, known: TreeEntry): readonly Stamp[] {
+  const base = baseOfEntry(replica, known);
+  if (base !== null) return base.heads.map((head) => stampOfTextOp(replica, head));
+  const write = wholeWriteWithHash(replica, known);
+  return write === null ? [] : [replica.history.stampOf(write.ref)];
+}
+
 /** The whole version on disk, as the start of a document. Null if this copy lacks it, or it isn't text. */
-export function textOfWhole(replica: Replica, known: TreeEntry, saved: string): string | null {
+export function textOfWhole(replica: Replica, known: TreeEntry, _saved: string): string | null {
   const bytes = bytesBefore(replica, known);
-  return bytes && textOfBytes(bytes, saved);
+  return bytes && textOfBytes(bytes);
 }
 
 /**

@@ -4,7 +4,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { groupBy } from '../../core/collections.js';
 import { isWaitingChange, rangesOverlap } from '../../crdt/text/clashes.js';
 import type { Replica } from '../../repo/replica.js';
-import type { ConflictingWrite } from './chooseSide.js';
+import { authorsStamp, type ConflictingWrite } from './chooseSide.js';
 import { sidesOfConflict, type ConflictSides } from './conflictSides.js';
 import type { Conflict } from './conflicts.js';
 
@@ -57,8 +57,8 @@ export function sideOfAuthor<Listed extends Conflict>(
   const hasWritten = (at: Stamp): boolean => choice.hasWritten(conflict.node, at);
   const { hidden } = rivalWrites(replica, conflict);
   if (!hidden.some(hasWritten)) return [conflict, { take: 'kept' }];
-  const share = ({ at, alsoAt = [] }: ConflictingWrite): number =>
-    hasWritten(at) ? 2 : Number(alsoAt.some(hasWritten));
+  const share = (write: ConflictingWrite): number =>
+    hasWritten(authorsStamp(write)) ? 2 : Number(write.alsoAt?.some(hasWritten) === true);
   const ownFirst = <Write extends ConflictingWrite>(writes: readonly Write[]): Write[] =>
     writes.toSorted((a, b) => share(b) - share(a));
   const lost = { take: 'lost' } as const;

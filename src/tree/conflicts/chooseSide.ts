@@ -13,10 +13,17 @@ export interface ConflictingWrite {
   readonly at: Stamp;
   /** When others added to it. */
   readonly alsoAt?: readonly Stamp[];
+  /** When its author wrote it, if small edits have followed during the conflict. */
+  readonly startedAt?: Stamp;
 }
 
-export function stampsOfWrite({ at, alsoAt = [] }: ConflictingWrite): readonly Stamp[] {
-  return [at, ...alsoAt];
+/** The write that says whose side it is. */
+export function authorsStamp({ at, startedAt = at }: ConflictingWrite): Stamp {
+  return startedAt;
+}
+
+export function stampsOfWrite(write: ConflictingWrite): readonly Stamp[] {
+  return [authorsStamp(write), ...(write.alsoAt ?? [])];
 }
 
 /**
@@ -36,12 +43,14 @@ export function chooseSide<S extends ConflictingWrite>(
   if (take === 'lost') return newestLoser;
   const isOwn = (at: Stamp): boolean => isOwnWrite(replica, node, at, rivals);
   const mine =
-    sides.find(({ at }) => isOwn(at)) ?? sides.find(({ alsoAt }) => alsoAt?.some(isOwn)) ?? shown;
+    sides.find((side) => isOwn(authorsStamp(side))) ??
+    sides.find(({ alsoAt }) => alsoAt?.some(isOwn)) ??
+    shown;
   if (take === 'mine') return mine;
   const others = sides.filter((side) => side !== mine);
   return (
-    others.find(({ at }) => !isByThisDevice(replica, node, at)) ??
-    others.find(({ at }) => !isByThisCopy(replica, at)) ??
+    others.find((side) => !isByThisDevice(replica, node, authorsStamp(side))) ??
+    others.find((side) => !isByThisCopy(replica, authorsStamp(side))) ??
     others[0] ??
     shown
   );

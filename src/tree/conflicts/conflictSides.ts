@@ -4,7 +4,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { TextOpId } from '../../crdt/text/op.js';
 import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { stampsOfWrite } from './chooseSide.js';
+import { authorsStamp, stampsOfWrite } from './chooseSide.js';
 import type { Conflict } from './conflicts.js';
 import { commitStampOf, type TextClash } from './textClashes.js';
 
@@ -27,7 +27,7 @@ export function sidesOfConflict(replica: Replica, conflict: Conflict): ConflictS
     case 'field':
     case 'type':
     case 'body': {
-      const { at, losers } = conflict.field;
+      const [at, { losers }] = [authorsStamp(conflict.field), conflict.field];
       const { shown, hidden } = inText(conflict.places);
       return { shown: [at, ...shown], hidden: [...losers.flatMap(stampsOfWrite), ...hidden] };
     }

@@ -16,6 +16,8 @@ import { isInRun } from '../history/autosaveRuns.js';
 import { commitsUndoneBy, isUndo } from '../history/undoMessage.js';
 import { hasHadWholeText } from '../text/rewrites.js';
 import { editsBeside, firstStampOfVersion } from '../text/versionAuthors.js';
+import { isFileWithoutStrongState } from '../text/contentSides.js';
+import { VersionAncestry } from './versionAncestry.js';
 
 export function withFirstAuthors(replica: Replica, node: NodeId, field: ShownField): ShownField {
   const isBody = field.path[0] === ATTRIBUTE.body && hasHadWholeText(replica, node);
@@ -38,5 +40,16 @@ export function withFirstAuthors(replica: Replica, node: NodeId, field: ShownFie
   });
   // An undo that only brought back the shown value is that author's own choice.
   const isReopened = losers.some(({ at }, index) => at !== field.losers[index]!.at);
-  return isReopened ? { ...field, at: firstStampOf(field), losers } : { ...field, losers };
+  const listed = { ...field, losers, ...(isReopened && { at: firstStampOf(field) }) };
+  const hasVersions = isBody && losers.length > 0 && isFileWithoutStrongState(replica, node);
+  return hasVersions ? withStarts(replica, node, listed) : listed;
+}
+
+function withStarts(replica: Replica, node: NodeId, field: ShownField): ShownField {
+  const ancestry = new VersionAncestry(replica, node, [field, ...field.losers]);
+  const withStart = <Side extends FieldLoser>(side: Side): Side => {
+    const start = ancestry.startOf(side);
+    return start === null ? side : { ...side, startedAt: start.at };
+  };
+  return { ...withStart(field), losers: field.losers.map(withStart) };
 }

@@ -20,8 +20,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { conflictsOfAuthor, sideOfAuthor, type AuthorChoice } from './authorsSide.js';
 import { chooseSide, type SideName } from './chooseSide.js';
-import { withLaterEdits } from './chosenContent.js';
-import { opsToText } from '../text/rewrites.js';
+import { answeredBytes, prepareAnswer, isBetweenWholeTexts } from './chosenContent.js';
 import { listConflicts, type Conflict } from './conflicts.js';
 import { bothVersions } from './keepBoth.js';
 import { settleReplacedEdits } from './replacedEdits.js';
@@ -82,12 +81,24 @@ const ROUNDS_MAX = 4;
  * If `by` makes strong commits, `ordinary` commits the decisions about late work. Throws `not_found`
  * if there is nothing to settle; `usage`, `invalid`, `exists`, `conflict`.
  */
-export async function resolveConflicts(
+export function resolveConflicts(
   work: WorkCopyWithoutCommit,
   options: ResolveRequest,
   by: ChangeCommitter<CommitOutcome>,
   ordinary = by,
-  rounds = ROUNDS_MAX,
+): Promise<ResolveOutcome> {
+  // An answer's blob is stored before its commit, and no sweep may free it in between.
+  return work.replica.blobs.pins.during(() =>
+    resolveInRounds(work, options, by, ordinary, ROUNDS_MAX),
+  );
+}
+
+async function resolveInRounds(
+  work: WorkCopyWithoutCommit,
+  options: ResolveRequest,
+  by: ChangeCommitter<CommitOutcome>,
+  ordinary: ChangeCommitter<CommitOutcome>,
+  rounds: number,
 ): Promise<ResolveOutcome> {
   const { replica } = work;
   const { path, choice } = options;
@@ -100,7 +111,13 @@ export async function resolveConflicts(
   let resolved = 0;
   let notUndone: readonly NotUndonePart[] = [];
   const choices = new Map<NodeId, PlaceChoices>();
-  const committer = matching().every(({ kind }) => kind === 'late') ? ordinary : by;
+  const listed = matching();
+  const committer = listed.every(({ kind }) => kind === 'late') ? ordinary : by;
+  const merges = listed.some((conflict) => isBetweenWholeTexts(replica, conflict))
+    ? await work.transact(() =>
+        mergedAnswers(replica, decisionsAbout(replica, matching(), options), options),
+      )
+    : new Map<string, null>();
   const committed = await committer.change(FILE_MESSAGES.resolve(path, choice.take), (draft) => {
     // Each side of a conflict is in the history. Only a value that the user has typed is new.
     draft.takesSecrets = choice.take !== 'value' || choice.takesSecrets;
@@ -108,8 +125,8 @@ export async function resolveConflicts(
     resolved = all.length;
     checkMatches(path, choice, all);
     // Late work has the last round, because undoing it starts from the other conflicts' results.
-    const conflicts = all.filter((conflict) => conflict.kind !== 'late');
-    if (conflicts.length === 0) {
+    const decisions = decisionsAbout(replica, all, options);
+    if (decisions.length === 0) {
       const { take } = choice;
       if (take !== 'mine' && take !== 'theirs') throw noValue('late work');
       inOrdinaryCommit(draft, (sink) => {
@@ -118,11 +135,6 @@ export async function resolveConflicts(
       });
     }
     // Conflicts in one text are settled in one edit, since each moves the text after it.
-    const decisions = conflicts.map((conflict) =>
-      choice.take === 'author'
-        ? sideOfAuthor(replica, conflict, choice)
-        : ([conflict, choice] as const),
-    );
     for (const [node, chosen] of chosenByNode(replica, decisions)) {
       const { conflict } = chosen[0]!;
       const decision = textDecision(work, conflict, chosen, options);
@@ -143,7 +155,8 @@ export async function resolveConflicts(
         });
       for (const copy of choice.take === 'both' ? losingVersions(work, conflict) : [])
         addFileBeside(replica, draft, copy.node, baseName(copy.path), copy.value);
-      const ops = resolutionOps(work, conflict, choice, path);
+      const ops =
+        mergedOps(replica, merges, conflict) ?? resolutionOps(work, conflict, choice, path);
       refuseIfStrong(draft, path, ops);
       addOpsUnlessOwned(draft, replica, ops, strongResolutionHint(conflict, options.choice));
     }
@@ -156,12 +169,85 @@ export async function resolveConflicts(
     isSide(choice) &&
     matching().some(({ kind }) => kind !== 'late' || !isLabel(choice))
   ) {
-    return { ...(await resolveConflicts(work, options, by, ordinary, rounds - 1)), resolved };
+    return { ...(await resolveInRounds(work, options, by, ordinary, rounds - 1)), resolved };
   }
   const undecided = [...choices].flatMap(([node, kept]) =>
     Object.keys(kept).length > 0 ? (replica.view.pathOf(node) ?? []) : [],
   );
   return { ...committed, resolved, remaining: listConflicts(replica).length, notUndone, undecided };
+}
+
+type Decision = readonly [Exclude<Conflict, { kind: 'late' }>, ConflictChoice];
+
+/** What this round decides. The places in a text come before its conflict with a whole version. */
+function decisionsAbout(
+  replica: Replica,
+  conflicts: readonly Conflict[],
+  { choice }: ResolveRequest,
+): readonly Decision[] {
+  const withPlaces = nodesWithPlaces(conflicts);
+  const waits = (conflict: Conflict): boolean =>
+    isSide(choice) && withPlaces.has(conflict.node) && isBetweenWholeTexts(replica, conflict);
+  return conflicts
+    .filter((conflict) => conflict.kind !== 'late')
+    .filter((conflict) => !waits(conflict))
+    .map((conflict) =>
+      choice.take === 'author' ? sideOfAuthor(replica, conflict, choice) : [conflict, choice],
+    );
+}
+
+function nodesWithPlaces(conflicts: readonly Conflict[]): ReadonlySet<NodeId> {
+  return new Set(conflicts.flatMap(({ kind, node }) => (kind === 'text' ? node : [])));
+}
+
+/** For each conflict between whole texts, by `versionsKey`. Null if the chosen version stays as it is. */
+type MergedAnswers = ReadonlyMap<string, (() => readonly Op[]) | null>;
+
+/** Runs before the commit, because filling a draft can't wait for a blob to be stored. */
+async function mergedAnswers(
+  replica: Replica,
+  decisions: readonly Decision[],
+  { dropsWaiting = false }: ResolveRequest,
+): Promise<MergedAnswers> {
+  const merges = new Map<string, (() => readonly Op[]) | null>();
+  const withPlaces = nodesWithPlaces(decisions.map(([conflict]) => conflict));
+  for (const [conflict, choice] of decisions) {
+    if (!isBetweenWholeTexts(replica, conflict)) continue;
+    const { node, field } = conflict;
+    const bytes =
+      isSide(choice) && !dropsWaiting && !withPlaces.has(node)
+        ? answeredBytes(
+            replica,
+            conflict,
+            chooseSide(replica, node, [field, ...field.losers], choice.take),
+          )
+        : null;
+    merges.set(
+      versionsKey(replica, node),
+      bytes && (await prepareAnswer(replica, conflict, bytes)),
+    );
+  }
+  return merges;
+}
+
+/** Changes with each commit that touches the file. */
+function versionsKey({ view }: Replica, node: NodeId): string {
+  return JSON.stringify([node, [...view.record(node).touches]]);
+}
+
+/** Throws `busy` if another process has changed the file since `mergedAnswers`. */
+function mergedOps(
+  replica: Replica,
+  merges: MergedAnswers,
+  conflict: Conflict,
+): readonly Op[] | null {
+  if (!isBetweenWholeTexts(replica, conflict)) return null;
+  const ops = merges.get(versionsKey(replica, conflict.node));
+  if (ops !== undefined) return ops && ops();
+  throw new WnError('busy', `a new version of ${conflict.path} has just arrived`, {
+    safe: 'nothing was changed',
+    hint: say`see its conflict again: ${wn('conflicts', [workspacePath(conflict.path)])}`,
+  });
 }
 
 async function storeChoices(
@@ -357,12 +443,7 @@ function fieldOps(
     return resolveFieldOps(work.replica, node, field.path, type, value);
   }
   const { type, value, at } = chooseSide(work.replica, node, [field, ...field.losers], choice.take);
-  if (isContent) {
-    const edited = at === field.at ? null : withLaterEdits(work.replica, conflict, { value, at });
-    return edited === null
-      ? contentOps(work.replica, node, value)
-      : opsToText(work.replica, conflict, edited);
-  }
+  if (isContent) return contentOps(work.replica, node, value);
   const merged = typeof value === 'string' ? withOverruledEdits(work, conflict, at) : null;
   return resolveFieldOps(work.replica, node, field.path, type, merged ?? value);
 }

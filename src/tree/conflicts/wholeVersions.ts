@@ -8,7 +8,7 @@ import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { decodeText, encodeText } from '../../core/text/textForm.js';
+import { encodeText } from '../../core/text/textForm.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { applyTextReplacements, lineReplacements } from '../../crdt/merge/common/merged.js';
 import { isWaitingChange, rangesOverlap } from '../../crdt/text/clashes.js';
@@ -20,7 +20,10 @@ import { isFileWithoutStrongState } from '../text/contentSides.js';
 import { supportsFields } from '../text/renderFields.js';
 import { asShown } from '../fields/field.js';
 import { currentBase, renderDocumentAtPath, renderNode } from '../text/renderFile.js';
+import { decodeVersions, textOfBytes } from '../text/mergeBytes.js';
 import { chooseSide } from './chooseSide.js';
+import { answeredBytes, isBetweenWholeTexts } from './chosenContent.js';
+import { VersionAncestry } from './versionAncestry.js';
 import type { Conflict } from './conflicts.js';
 import { stampOfTextOp } from '../text/wholeTextWrites.js';
 import { chosenClashText } from './textClashes.js';
@@ -73,6 +76,12 @@ function baseOfWholeText(
   { node, path }: { readonly node: NodeId; readonly path: string },
   conflicts: readonly ContentConflict[],
 ): Pieces | null {
+  const [only] = conflicts;
+  if (only !== undefined && isBetweenWholeTexts(replica, only)) {
+    const sides = [only.field, only.field.losers[0]!] as const;
+    const base = new VersionAncestry(replica, node, sides).baseOf(...sides);
+    return base && (() => [base]);
+  }
   const [oldest] = conflicts.flatMap((each) => (each.kind === 'text' && each.whole?.rivals) || []);
   if (oldest?.base == null) return null;
   const { fields, form } = currentBase(replica, node);
@@ -112,7 +121,9 @@ function sideOf(
     if (conflict.kind === 'text') continue;
     const { field } = conflict;
     const side = chooseSide(replica, node, [field, ...field.losers], take);
-    if (conflict.kind === 'body') body = side.value;
+    const merges = conflicts.length === 1 && isBetweenWholeTexts(replica, conflict);
+    if (merges) body = answeredBytes(replica, conflict, side) ?? side.value;
+    else if (conflict.kind === 'body') body = side.value;
     else fields.set(String(field.path[0]), asShown(side));
   }
   if (typeof body !== 'string')
@@ -147,16 +158,17 @@ const MARKER = /^(?:<{7}|>{7})(?: |\r?$)/gm;
 
 export function countConflictMarkers(bytes: Uint8Array): number {
   if (bytes.byteLength > TEXT_BYTES_MAX) return 0;
-  return bufferOf(bytes).toString('latin1').match(MARKER)?.length ?? 0;
+  return (textOfBytes(bytes) ?? bufferOf(bytes).toString('latin1')).match(MARKER)?.length ?? 0;
 }
 
 /** Both versions in one text, with Git's markers where they differ. Null unless both are text. */
 export function withConflictMarkers(mine: Uint8Array, theirs: Uint8Array): Uint8Array | null {
-  const [ours, others] = [decodeText(mine), decodeText(theirs)];
-  if (!ours.ok || !others.ok) return null;
-  const marked = lineReplacements(ours.text, others.text).map(({ range, by }) => {
-    const [a, b] = [ours.text.slice(...range), by].map(withFinalNewline);
+  const decoded = decodeVersions({ base: theirs, earlier: theirs, later: mine });
+  if (decoded === null) return null;
+  const { earlier: others, later: ours } = decoded.texts;
+  const marked = lineReplacements(ours, others).map(({ range, by }) => {
+    const [a, b] = [ours.slice(...range), by].map(withFinalNewline);
     return { range, by: `<<<<<<< mine\n${a}=======\n${b}>>>>>>> theirs\n` };
   });
-  return encodeText(applyTextReplacements(ours.text, marked), ours);
+  return decoded.encode(applyTextReplacements(ours, marked));
 }

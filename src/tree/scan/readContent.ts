@@ -15,8 +15,9 @@ import { classifyContent, CLASSIFY_HEAD_BYTES } from '../text/content.js';
 import { isInOtherEncoding } from '../../core/text/encodings.js';
 import { decodeText, encodeText, type EolAndBom } from '../../core/text/textForm.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { hasContentConflict, hiddenTextVersions } from '../text/contentSides.js';
-import { fileHash, textFormOf } from '../text/renderFile.js';
+import { hiddenTextVersions, isFileWithoutStrongState } from '../text/contentSides.js';
+import { isMergeableText } from '../text/mergeBytes.js';
+import { fieldsShown, fileHash, renderDocumentAtPath, textFormOf } from '../text/renderFile.js';
 import { hasHadWholeText, isStoredWhole } from '../text/rewrites.js';
 import type { ScanSecrets } from './scanSecrets.js';
 import type { ScannedItem } from './scan.js';
@@ -44,7 +45,10 @@ interface Reading {
 }
 
 interface WithRivals {
-  /** Set if the save leaves a conflict of whole versions open. It has those that were stored as text so far. */
+  /**
+   * Set if the save replaces only the version on disk, and leaves a conflict of whole versions open. It
+   * has the rivals that were stored as text so far.
+   */
   readonly hiddenRivals?: readonly Canonical[];
 }
 
@@ -120,16 +124,19 @@ export function contentOf(
   const head = bytes.subarray(0, CLASSIFY_HEAD_BYTES);
   const kind = classifyContent(path, bytes.byteLength, head, merge, () => hasText(replica, node));
   const decoded = kind === 'text' ? decodeText(bytes) : null;
-  if (decoded?.ok !== true)
-    return wholeContent(replica, bytes, node, node !== null && isInOtherEncoding(bytes));
+  if (decoded?.ok !== true) {
+    const isEncoded = node !== null && isInOtherEncoding(bytes);
+    const content = wholeContent(replica, bytes, node, isEncoded);
+    const isText = isEncoded && !reading.draft.whole && isMergeableText(path, schema, bytes);
+    return isText ? withRivals(replica, { node, path }, content) : content;
+  }
   const { text, eol, bom } = decoded;
   const asText = { kind: 'text', text, form: { eol, bom } } as const;
   if (node === null || reading.draft.whole) return asText;
-  const content = isStoredWhole(replica, schema, { node, path }, text)
-    ? wholeContent(replica, bytes, node, true)
-    : asText;
-  const hasRivals = hasHadWholeText(replica, node) && hasContentConflict(replica, node);
-  return hasRivals ? withRivals(replica, node, content) : content;
+  const file = { node, path };
+  if (isStoredWhole(replica, schema, file, text))
+    return withRivals(replica, file, wholeContent(replica, bytes, node, true));
+  return hasHadWholeText(replica, node) ? withRivals(replica, file, asText) : asText;
 }
 
 function wholeContent(
@@ -148,15 +155,18 @@ function wholeContent(
 
 async function withRivals(
   replica: Replica,
-  node: NodeId,
+  { node, path }: { readonly node: NodeId; readonly path: string },
   content: ScannedContent | Promise<ScannedContent>,
 ): Promise<ScannedContent> {
   const saved = await content;
+  if (!isFileWithoutStrongState(replica, node)) return saved;
   const hiddenRivals: Canonical[] = [];
-  for (const text of hiddenTextVersions(replica, node))
+  for (const hidden of hiddenTextVersions(replica, node)) {
+    const { text } = renderDocumentAtPath(hidden, path, fieldsShown(replica, node));
     hiddenRivals.push(
       await wholeContentValue(replica, encodeText(text, textFormOf(replica, node))),
     );
+  }
   return saved.kind === 'link' ? saved : { ...saved, hiddenRivals };
 }
 

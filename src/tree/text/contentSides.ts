@@ -5,6 +5,7 @@
  * such conflicts.
  */
 import { compareStrings } from '../../core/collections.js';
+import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { stampLog } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
@@ -12,6 +13,7 @@ import { register, type RegisterEntry } from '../../crdt/register.js';
 import { fieldState, shownFieldAt, type FieldLoser, type ShownField } from '../../crdt/registry.js';
 import { isWaitingChange } from '../../crdt/text/clashes.js';
 import { sameValue, type Value } from '../../crdt/value.js';
+import { decodeBlobRef } from '../../repo/blobs/api.js';
 import {
   newestEditStamp,
   newestHiddenEditStamp,
@@ -90,6 +92,13 @@ export function hiddenTextVersions(replica: State, node: NodeId): readonly strin
   const body = shownFieldAt(replica.view.record(node).fields, BODY_FIELD_PATH);
   const { losers = [] } = body === undefined ? {} : contentConflictSides(replica, node, body);
   return losers.flatMap(({ value }) => (typeof value === 'string' ? [value] : []));
+}
+
+/** The bytes of a whole version. Null if they are too large for a text, or haven't arrived. */
+export function bytesOfWhole({ view }: Replica, value: Value | undefined): Uint8Array | null {
+  if (value instanceof Uint8Array) return value;
+  const ref = value === undefined ? null : decodeBlobRef(value);
+  return ref === null || ref.size > TEXT_BYTES_MAX ? null : view.blob(ref);
 }
 
 /**

@@ -59,6 +59,21 @@ describe('a merge tool', function () {
     assert.equal(fs.statSync(join(lap.folder, NAME)).mode & 0o777, 0o600);
   });
 
+  it('gets all that merged of a text in UTF-16, with markers in that encoding', async () => {
+    const wide = (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le');
+    const texts = [conf(80, 'www'), conf(81, 'nginx'), conf(82, 'www')];
+    await clash({ [NAME]: texts.map(wide) });
+    assert.equal((await resolveWith('touch $MERGED', NAME)).exit, 1);
+    const seenWide = (name: string) =>
+      fs.readFileSync(join(lap.root, `seen-${name}`), 'utf16le').slice(1);
+    const versions = [conf(80, 'www'), conf(82, 'nginx'), conf(81, 'nginx')];
+    assert.deepEqual(['BASE', 'LOCAL', 'REMOTE'].map(seenWide), versions);
+    assert.match(seenWide('MERGED'), /^<<<<<<< mine\nlisten 82;/);
+    assert.equal((await resolveWith('cp $LOCAL $MERGED', NAME)).exit, 0);
+    assert.deepEqual(fs.readFileSync(join(lap.folder, NAME)), wide(conf(82, 'nginx')));
+    assert.equal(await conflicts(), 0);
+  });
+
   it('decides a lost race, and leaves the result to the strong commit', async () => {
     await clash({ 'other.txt': ['a\n', 'a\n', 'a\n'] });
     desk.write(NAME, conf(80, 'www'));

@@ -155,10 +155,10 @@ describe('a data file', function () {
         assert.equal(read(ben, 'a.csv'), next());
         assert.ok((await ben.run(['conflicts'])).stdout.includes(`--at ${anns}`));
         await ben.json(['conflicts', 'a.csv', '--resolve', 'theirs']);
-        assert.equal(
-          read(ben, 'a.csv'),
-          save === 'a rewrite' ? lost() : edited(lost(), 100_500, 'ben'),
-        );
+        const rewritten = save === 'a rewrite' ? lost() : edited(lost(), 100_500, 'ben');
+        const wanted =
+          rival === 'another rewrite' ? rewritten : withLastCell(next(), 100_007, 'ann');
+        assert.equal(read(ben, 'a.csv'), wanted);
         assert.deepEqual(await conflictKinds(), []);
       });
     }
@@ -182,7 +182,7 @@ describe('a data file', function () {
       await ben.json(['undo']);
       await ben.json(['sync']);
       await ann.json(['conflicts', 'a.csv', '--resolve', 'mine']);
-      assert.equal(read(ann, 'a.csv'), withLastCell(table(1), 100_007, 'ann'));
+      assert.equal(read(ann, 'a.csv'), withLastCell(table(3), 100_007, 'ann'));
     });
   }
 
@@ -203,7 +203,7 @@ describe('a data file', function () {
       assert.match(listed, /mine\n +with edits by/);
       assert.doesNotMatch(listed, /read it/);
       await ben.json(['conflicts', 'a.csv', '--resolve', 'mine']);
-      const both = edited(bens, 100_500, 'cat');
+      const both = edited(withLastCell(table(3), 100_007, 'ben'), 100_500, 'cat');
       assert.equal(read(ben, 'a.csv'), isSavedAgain ? edited(both, 100_900, 'later') : both);
     });
   }
