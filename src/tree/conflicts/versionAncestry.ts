@@ -152,9 +152,17 @@ export class VersionAncestry {
     return save?.repeats ? this.saveAt(firstStampOfVersion(this.replica, this.node, at)) : save;
   }
 
+  /** An answer that keeps a version writes it again, and its undo may name that write. */
+  private lastChangeAt(at: Stamp): Save | undefined {
+    const save = this.saveAt(at);
+    const value = save?.write?.value;
+    const edited = value === undefined ? undefined : this.editedBy(save!);
+    return edited && sameValue(edited.write?.value, value) ? edited : save;
+  }
+
   /** A text has several last edits if it merges those of several people. */
   private ancestorsOf(lastEdits: readonly Stamp[]): Ancestors {
-    const tips = new Set(lastEdits.toSorted().map((at) => this.saveAt(at)));
+    const tips = new Set(lastEdits.toSorted().map((at) => this.lastChangeAt(at)));
     const all = [...tips].map((tip) => this.walkBack(tip));
     const { saves } = all.at(-1)!;
     const origin = new Map<LogId, number>();
