@@ -202,7 +202,7 @@ function planText(
     if (edited && isValue && !wasWhole)
       writeWholeText(recording, node, from, version, read.docText);
     else if (edited && !isValue) {
-      const whole = wasWhole && !isReplaced ? textOfWhole(replica, from, content.text) : null;
+      const whole = wasWhole && !isReplaced ? textOfWhole(replica, from) : null;
       const diff = options.isImport === true ? changedLineRuns : savedTextRuns;
       const runsOf = isReplaced ? replacingRuns : diff;
       const typed = () => textOps(replica, node, base.heads, runsOf(docText, read.docText), rules);

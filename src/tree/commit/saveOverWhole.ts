@@ -62,7 +62,7 @@ function stampsOnDisk(replica: Replica, known: TreeEntry): readonly Stamp[] {
 }
 
 /** The whole version on disk, as the start of a document. Null if this copy lacks it, or it isn't text. */
-export function textOfWhole(replica: Replica, known: TreeEntry, _saved: string): string | null {
+export function textOfWhole(replica: Replica, known: TreeEntry): string | null {
   const bytes = bytesBefore(replica, known);
   return bytes && textOfBytes(bytes);
 }
