@@ -19,13 +19,14 @@ import { SharedReplica } from '../../sync/shared.js';
 import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import { deliveryFingerprint } from '../delivery/ownReport.js';
 import { printFailure, type Arrivals } from '../workspace/arrivals.js';
-import type { Context } from '../workspace/context.js';
+import { withInterruptSignal, withoutQuestions, type Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { compressWhenIdle } from './idleCompression.js';
 import { FileUpdater, type UpdateFiles } from '../workspace/fileUpdater.js';
 import type { Repository } from '../workspace/repository.js';
 import { currentReplicaPosition, type ReplicaPosition } from './changes.js';
 import { FollowSessions } from './followSessions.js';
+import { fetchMergeBases } from '../remotes/oldVersions.js';
 import { uploadRecorder } from '../remotes/openUploads.js';
 import { LiveProblems } from './problems.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
@@ -88,6 +89,7 @@ export class LiveWorkspace {
   private getsNotifications = false;
   private subscribers = 0;
   private lastPollMs = -Infinity;
+  private failedFetches = 0;
   private failure: { readonly error: unknown } | null = null;
 
   constructor(
@@ -103,11 +105,13 @@ export class LiveWorkspace {
     this.problems = new LiveProblems(clock);
     this.noteUpload = uploadRecorder(repository.replica.ports.storage, (error) => this.fail(error));
     this.stopCompressing = compressWhenIdle(this.shared, (error) => this.fail(error));
+    const fetchingBases = this.addTask(() => this.fetchBases());
     const update: UpdateFiles = async () => {
       const before = newestOwnSeq(repository.replica);
       const result = await updateFiles().finally(() => this.arrivals.announceDelivery());
       this.problems.set('files', '', null);
       this.files.retryIfInUse(result ?? null);
+      if (result?.unwritten.length) fetchingBases.schedule();
       // Writing files can make commits, as when two new notes have the same name.
       if (newestOwnSeq(repository.replica) !== before) this.shared.announce();
       return result;
@@ -265,6 +269,17 @@ export class LiveWorkspace {
     const task = new BackgroundTask(this.context.clock, run, (error) => this.fail(error));
     this.tasks.add(task);
     return task;
+  }
+
+  /** A session that follows a remote asks for no old versions, so a merge would wait for ever. */
+  private async fetchBases(): Promise<number | undefined> {
+    const context = withoutQuestions(withInterruptSignal(this.context, this.signal));
+    const end = await fetchMergeBases(context, this.repository, this.shared).catch(rethrowIfBug);
+    if (end === 'failed' || end instanceof WnError)
+      return backOffMs(RETRY, ++this.failedFetches, null);
+    this.failedFetches = 0;
+    if (end === 'done') this.files.schedule();
+    return undefined;
   }
 
   /**

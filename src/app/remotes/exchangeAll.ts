@@ -27,7 +27,7 @@ import {
   type RemoteOutcome,
   type OpenedConnection,
 } from './exchangeContext.js';
-import { fetchTaggedBlobs } from './oldVersions.js';
+import { fetchNeededVersions } from './oldVersions.js';
 import { exchangeOne, confirmOfferedEntries } from './exchangeOne.js';
 import { seedNewRemotes } from './seeding.js';
 import type { Repository } from '../workspace/repository.js';
@@ -172,7 +172,7 @@ export async function exchangeWithRemotes(
   const outcomes =
     lan === null ? forwarded : await nameLanOutcomes(state, lan, named.ends.length, forwarded);
   const hasAnswer = outcomes.some(({ error }) => error === null);
-  if (mode !== 'push' && hasAnswer) await fetchTaggedBlobs(context, here, shared);
+  if (mode !== 'push' && hasAnswer) await fetchNeededVersions(context, here, shared);
   const files = await updater.flush();
   const ends = await Promise.all(outcomes.map((one) => endOfOutcome(here, all, one)));
   const known = asConfigured(here, named.remotes);

@@ -6,18 +6,25 @@ import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { UserText } from '../../core/phrase.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
-import { allBlobWrites, chunksOfOldVersionsOnly, dropChunks } from '../../repo/upkeep/api.js';
+import {
+  allBlobWrites,
+  chunkPlanOf,
+  chunksOfOldVersionsOnly,
+  dropChunks,
+} from '../../repo/upkeep/api.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SharedReplica } from '../../sync/shared.js';
+import { missingForMerge, unwrittenWholeConflicts } from '../../tree/commit/wholeSides.js';
+import { neededBases } from '../../tree/conflicts/neededBases.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { endpointOf, endpointOrNull } from './endpoint.js';
 import { ExchangeContext, type ExchangeSettings } from './exchangeContext.js';
-import { runSession } from './exchangeOne.js';
-import { remoteStatuses, type RemoteStatus } from './remotes.js';
+import { exchangeOne, runSession } from './exchangeOne.js';
+import { newestSentSeq, remoteStatuses, type RemoteStatus } from './remotes.js';
 import { loadSeedingState, saveSeedingState } from './seedingState.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
@@ -77,6 +84,55 @@ export async function fetchTaggedBlobs(
   if (work.followed.name === null || replica.config.oldVersionsUpToMs === undefined) return;
   const lacking = () => work.followed.missingBlobs();
   await fetchBlobs(context, repository, await (shared?.read(lacking) ?? lacking()), shared);
+}
+
+/**
+ * Fetches the old versions for which merges wait. After `done`, the next update of the files merges, or
+ * lists a conflict if no remote had the base. After `failed`, a remote that didn't answer may have it.
+ */
+export async function fetchMergeBases(
+  context: Context,
+  repository: Repository,
+  shared: SharedReplica,
+): Promise<'none' | 'done' | 'failed'> {
+  const { replica, work } = repository;
+  if (work.followed.name !== null || replica.ports.isBare === true) return 'none';
+  const nodes = await shared.read(() => unwrittenWholeConflicts(replica));
+  if (nodes.length === 0) return 'none';
+  const refs = await shared.write(async () => {
+    const state = await work.treeState();
+    const onDisk = nodes.filter((node) => state.pathOf(node) !== null);
+    return onDisk.flatMap((node) => missingForMerge(replica, node)?.bases ?? []);
+  });
+  if (refs.length === 0) return 'none';
+  const settings = { shared, searchesAll: true, onlyChunks: true };
+  const exchange = new ExchangeContext(context, repository, settings);
+  // Unlike `pullChunks`, this waits for the chunks that another session of this process has asked for.
+  const failed = await fetchChunks(
+    replica,
+    () => missingChunkHashes(replica.blobs, refs),
+    async (remote) => {
+      const { error, mailbox } = await exchangeOne(exchange, remote, 'pull');
+      return mailbox ? new WnError('unreachable', 'only its mailbox has answered') : error;
+    },
+  );
+  if (context.interruption.signal.aborted) throw interruptedError();
+  return shared.read(() => {
+    const missing = refs.filter((ref) => !replica.view.holdsBlob(ref));
+    if (missing.length > 0 && (failed.length > 0 || chunkPlanOf(replica) !== null)) return 'failed';
+    for (const { hash } of missing) replica.wanted.atNoRemote.add(hash);
+    return 'done';
+  });
+}
+
+/** Fetches the old versions that the next update of the files needs. */
+export async function fetchNeededVersions(
+  context: Context,
+  repository: Repository,
+  shared: SharedReplica,
+): Promise<void> {
+  await fetchTaggedBlobs(context, repository, shared);
+  await fetchMergeBases(context, repository, shared);
 }
 
 /** Calls `pullFrom` for one remote after the other, until `hashes` yields no more missing chunks. */
@@ -226,9 +282,14 @@ export async function dropOldVersions(
   repository: Repository,
   ageMs: number,
 ): Promise<DroppedVersions> {
-  const { replica } = repository;
+  const { replica, work } = repository;
   const endedByMs = context.clock.wallMs() - ageMs;
-  let unconfirmed = await chunksOfOldVersionsOnly(replica, endedByMs);
+  const unusedChunks = async (): Promise<Set<string>> => {
+    const sentSeq = (await newestSentSeq(replica)) ?? -1;
+    const bases = await neededBases(replica, await work.treeState(), sentSeq);
+    return chunksOfOldVersionsOnly(replica, endedByMs, bases);
+  };
+  let unconfirmed = await unusedChunks();
   const candidates = new Set(unconfirmed);
   const keepers: Remote[] = [];
   const failed: RemoteFailure[] = [];
@@ -245,7 +306,7 @@ export async function dropOldVersions(
   if (unconfirmed.size === candidates.size) return result;
   return replica.transact(async () => {
     // A commit may have begun to use some of the chunks meanwhile.
-    const unused = [...(await chunksOfOldVersionsOnly(replica, endedByMs))];
+    const unused = [...(await unusedChunks())];
     const dropped = new Set(
       unused.filter((hash) => candidates.has(hash) && !unconfirmed.has(hash)),
     );

@@ -12,6 +12,7 @@ export {
   blobRefsInOps,
   blobWritesInOps,
   chunkHashesOfBlobs,
+  currentBlobRefs,
   missingChunkHashes,
   type BlobWrite,
   type ChunkRequest,

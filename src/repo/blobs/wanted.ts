@@ -65,6 +65,8 @@ export class MissingChunkTracker {
   notedBytes = 0;
   /** Grows whenever more chunks may be wanted. */
   changes = 0;
+  /** The hashes of blobs for which this process has asked all remotes in vain. */
+  readonly atNoRemote = new Set<string>();
   private readonly requests = new Set<ChunkRequest>();
   /** Wanted chunks of small files that this process has seen, each with its file's number of chunks. */
   private readonly small = new Map<string, number>();

@@ -123,11 +123,12 @@ export async function strongBlobWrites(replica: ReplicaState): Promise<readonly 
 
 /**
  * The stored chunks of versions that had ended by `endedByMs` or are in omitted folders, unless
- * another version uses them. Leaves out lists of chunks, which are small.
+ * another version or one in `kept` uses them. Leaves out lists of chunks, which are small.
  */
 export async function chunksOfOldVersionsOnly(
   replica: ReplicaState,
   endedByMs: number,
+  kept: readonly BlobRef[],
 ): Promise<Set<string>> {
   const { blobs } = replica;
   /** By worknode and hash: the time after which a write still needs the content. */
@@ -140,6 +141,7 @@ export async function chunksOfOldVersionsOnly(
       for (const hash of blobs.chunksOf(ref) ?? []) if (blobs.holds(hash)) chunks.add(hash);
     }
   }
+  for (const hash of chunkHashesOfBlobs(blobs, kept)) chunks.delete(hash);
   if (chunks.size === 0) return chunks;
   for await (const { node, ref, timeMs } of allBlobWrites(replica)) {
     if (timeMs <= (old.get(node + ref.hash) ?? -Infinity)) continue;

@@ -6,6 +6,7 @@
  * - One side changed a field, and the other side renamed the file or broke its front matter, so that
  *   it shows no fields.
  * - One side changed a field, and the other side saved bytes that are no text. That becomes a conflict.
+ * - The sides edited different whole versions, so the fold merges their texts against too old a base.
  * - Both sides edited a text that the group has released, which is stored as one value.
  *
  * The result is an ordinary commit, so that older programs get it, too. If several devices make
@@ -13,20 +14,13 @@
  */
 import type { Signer } from '../../core/model/crypto.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { Stamp } from '../../core/model/hlc.js';
 import { ATTRIBUTE, BODY_FIELD_PATH, type Op } from '../../core/model/op.js';
 import { decodeText } from '../../core/text/textForm.js';
-import { register } from '../../crdt/register.js';
-import { sameValue, type Value } from '../../crdt/value.js';
-import { newestHiddenEditStamp } from '../../repo/fold/api.js';
+import type { Value } from '../../crdt/value.js';
 import { commonFrontier, type CommitRef, type Frontier } from '../../repo/history/api.js';
 import { nodeAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import {
-  hasContentConflict,
-  isFileWithoutStrongState,
-  bodyWriteOps,
-} from '../text/contentSides.js';
+import { bodyWriteOps } from '../text/contentSides.js';
 import { fieldOps, registerOverwriteOp } from '../fields/fieldOps.js';
 import { wholeContentValue } from '../scan/readContent.js';
 import { mergeBytes } from '../text/mergeBytes.js';
@@ -44,12 +38,21 @@ import {
 import { commitKeeping, type KeepingEdit } from './keepEdited.js';
 import { replaceTextOps } from './setFields.js';
 import { forEachInSteps } from '../../core/progress.js';
-import { fieldState } from '../../crdt/registry.js';
 import { mergedWholeText, openPlacesOf, wholeTextPlaces } from '../race/wholeTextPlaces.js';
 import { FILE_MESSAGES } from '../paths/fileMessages.js';
 import { forgetEndedChoices, readPlaceChoices } from '../race/placeChoices.js';
 import { overruledCommits } from '../race/lostCommits.js';
 import { conflictWithFields, hidesFieldChange } from './fieldsBehindBytes.js';
+import { showRewrite } from './showRewrite.js';
+import {
+  basesOf,
+  hasWholeConflict,
+  missingForMerge,
+  opsEndingClashes,
+  sidesToMerge,
+  textsOfDifferentVersions,
+  type WholeSide,
+} from './wholeSides.js';
 
 /** Commits the merges of all files that wait to be written. Call it under the writer lock. */
 export async function commitFormMerges(
@@ -64,7 +67,7 @@ export async function commitFormMerges(
       const merge = formMergeOf(input, node);
       if (merge !== null) edits.set(node, merge);
     };
-    return mayMergeWholeText(replica, node) ? replica.progress.killable('merging', find) : find();
+    return hasWholeConflict(replica, node) ? replica.progress.killable('merging', find) : find();
   });
   for (const [node, edit] of edits) {
     if (!hasChoices(replica, node)) continue;
@@ -75,10 +78,6 @@ export async function commitFormMerges(
   }
   await commitKeeping(replica, signer, 'merge concurrent changes', edits);
   if (dirty.length > 0 && replica.strong.index > 0) await forgetEndedChoices(replica);
-}
-
-function mayMergeWholeText(replica: Replica, node: NodeId): boolean {
-  return hasHadWholeText(replica, node) && hasContentConflict(replica, node);
 }
 
 /**
@@ -95,16 +94,19 @@ function formMergeOf(input: WritePlanInput, node: NodeId): KeepingEdit | null {
   if (known?.type !== 'file' || path === null) return null;
   if (!replica.author.may(['write'], [node])) return null;
   if (view.strongText(node) !== null) return mergeOfWholeTexts(input, node, path);
+  // The file keeps its version meanwhile (`../hold/awaitedMerges.ts`).
+  if (missingForMerge(replica, node) !== null) return null;
   const heads = replica.history.newestOf(touches);
   const hidesFields = hidesFieldChange(replica, node, path);
   const isEncoded = heads.length > 1 && hasHadWholeText(replica, node);
   const merge =
-    isEncoded && (hidesFields || hasContentConflict(replica, node))
-      ? mergeOfWholeVersions(input, node, path, heads)
+    isEncoded && (hidesFields || hasWholeConflict(replica, node))
+      ? mergeOfWholeVersions(input, node, path)
       : null;
   if (merge !== null) return merge;
   if (hidesFields) return conflictWithFields(replica, node, path);
-  if (heads.length < 2) return null;
+  const rewrite = showRewrite(replica, node, path);
+  if (rewrite !== null || heads.length < 2) return rewrite;
   const hasArrived = (): boolean => known.path !== path || !isUpToDate(replica, known);
   if (!mayHideFieldEdits(replica, node, path, heads) || !hasArrived()) return null;
   return hiddenFieldEdits(replica, versionsAt(replica, node, path, heads));
@@ -150,31 +152,21 @@ function mergeOfWholeTexts(
 /** Merges the versions one by one, each against what it shares with the earlier ones. Null if one is missing, or they conflict. */
 function mergeAll(
   { replica, schema }: WritePlanInput,
-  { node, path, sides }: Omit<ConcurrentVersions, 'base'>,
-  pasts: readonly Frontier[],
+  node: NodeId,
+  path: string,
+  sides: readonly WholeSide[],
 ): Uint8Array | null {
   const bytesIn = (state: FoldedState): Uint8Array | null => {
     const file = renderNode(state, node, path);
     return file?.type === 'file' ? file.read() : null;
   };
-  let earlier = bytesIn(sides[0]!);
-  const seen = new Map(pasts[0]);
-  for (let at = 1; earlier !== null && at < sides.length; at++) {
-    const base = bytesIn(nodeAtFrontier(replica, node, commonFrontier([seen, pasts[at]!])));
-    const later = bytesIn(sides[at]!);
+  let earlier = bytesIn(sides[0]!.state);
+  for (const [at, state] of basesOf(replica, node, sides).entries()) {
+    if (earlier === null) break;
+    const [base, later] = [bytesIn(state), bytesIn(sides[at + 1]!.state)];
     earlier = base && later && mergeBytes(path, schema, { base, earlier, later });
-    for (const [log, seq] of pasts[at]!) seen.set(log, Math.max(seq, seen.get(log) ?? seq));
   }
   return earlier;
-}
-
-/** The whole versions that a side already had in conflict. Its merge doesn't include them. */
-function losersIn({ view }: FoldedState, node: NodeId): readonly Stamp[] {
-  const { entries } = fieldState(view.record(node).fields, BODY_FIELD_PATH, register);
-  const shown = view.content(node).kind === 'text' ? undefined : entries[0]?.value;
-  return entries.flatMap(({ value, at }) =>
-    value === undefined || sameValue(value, shown) ? [] : at,
-  );
 }
 
 /** Null if the contents don't merge and their conflict stays. */
@@ -182,20 +174,12 @@ function mergeOfWholeVersions(
   input: WritePlanInput,
   node: NodeId,
   path: string,
-  heads: readonly CommitRef[],
 ): KeepingEdit | null {
   const { replica, schema } = input;
-  const { history, view } = replica;
-  if (!isFileWithoutStrongState(replica, node)) return null;
-  const pasts = heads.map((head) => history.frontierOf(head));
-  const sides = pasts.map((past) => nodeAtFrontier(replica, node, past));
-  if (sides.some((side) => newestHiddenEditStamp(history, side.view.record(node)) !== null))
-    return null;
-  const losers = new Set(sides.flatMap((side) => losersIn(side, node)));
-  // If both sides have edited a text, the fold has merged that already.
-  if (losers.size > 0 && sides.every((side) => side.view.content(node).kind === 'text'))
-    return null;
-  const bytes = mergeAll(input, { node, path, sides }, pasts);
+  const { view } = replica;
+  const sides = sidesToMerge(replica, node);
+  const losers = new Set(sides.flatMap((side) => side.losers));
+  const bytes = sides.length === 0 ? null : mergeAll(input, node, path, sides);
   if (bytes === null) return null;
   const { fields, form } = currentBase(replica, node);
   const shown = renderDocumentAtPath(view.text(node), path, fields);
@@ -206,6 +190,7 @@ function mergeOfWholeVersions(
     ...bodyWriteOps(replica, node, whole, ({ at }) => losers.has(at)),
     registerOverwriteOp(replica, node, [ATTRIBUTE.format], whole === undefined ? 'text' : 'whole'),
   ];
+  const hasFalseClashes = textsOfDifferentVersions(replica, node).length > 0;
   return async (draft) => {
     if (!decoded.ok || isRewritten(decoded.text))
       return contentOps((await wholeContentValue(replica, bytes)) as Value);
@@ -216,7 +201,9 @@ function mergeOfWholeVersions(
       ...changed.map((part) =>
         registerOverwriteOp(replica, node, [ATTRIBUTE[part]], decoded[part]),
       ),
-      ...replaceTextOps({ replica }, draft, node, read.docText),
+      ...(hasFalseClashes
+        ? opsEndingClashes(replica, node, read.docText)
+        : replaceTextOps({ replica }, draft, node, read.docText)),
       ...fieldOps(replica, node, fields, read.fields),
     ];
   };

@@ -29,7 +29,7 @@ export async function writeView(
   await findOvertakenEdits(input);
   const held = heldFiles(state);
   const added = await held.addMissing(input);
-  if (added === 0) return materialise(input, held);
-  const result = await materialise(input, heldFiles(state));
-  return { ...result, written: result.written + added };
+  const result = await materialise(input, added === 0 ? held : heldFiles(state));
+  const incomplete = [...result.incomplete, ...(held.incomplete ?? [])];
+  return { ...result, written: result.written + added, incomplete };
 }

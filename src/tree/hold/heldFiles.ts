@@ -1,5 +1,5 @@
 /**
- * The files of the working directory that wait for a decision (`disputes.ts`). Nothing about them is
+ * The files that wait for a decision (`disputes.ts`) or a merge (`awaitedMerges.ts`). Nothing about them is
  * stored: their worknodes stay marked as outdated, and the tree state has the versions on disk.
  */
 import type { Advice } from '../../core/errors.js';
@@ -22,6 +22,7 @@ import { textHeadsOf } from '../text/renderFile.js';
 import { isPrivacyUpToDate } from '../write/applyPrivacy.js';
 import { NOTHING_HELD, type HeldFiles } from '../write/held.js';
 import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
+import { awaitedMerges } from './awaitedMerges.js';
 import { nodesOfChange, nodesToHold, openDisputes, type DeliveredFiles } from './disputes.js';
 import { writeEarlierVersions } from './earlierVersions.js';
 
@@ -50,7 +51,25 @@ export function findHeldFiles(
   state: TreeState,
   owner: CopyOwner = replica,
 ): HeldFiles {
-  if (!replica.hasDirtyNodes() || !isHolding(owner)) return NOTHING_HELD;
+  if (!replica.hasDirtyNodes()) return NOTHING_HELD;
+  const held = isHolding(owner) ? heldForDisputes(replica, state, owner) : NOTHING_HELD;
+  const merges = [...awaitedMerges(replica, state)].filter(([node]) => !held.nodes.has(node));
+  if (merges.length === 0) return held;
+  const waits = merges.map(([node, why]) => ({ path: replica.view.pathOf(node)!, why }));
+  const reasons = waits.flatMap(({ path, why }) =>
+    why === 'incomplete' ? [] : skippedPath(path, why),
+  );
+  const byPath = new Map(reasons.map((each) => [each.path, each]));
+  return {
+    ...held,
+    nodes: new Set([...held.nodes, ...merges.map(([node]) => node)]),
+    reasonAt: (path) => byPath.get(path) ?? held.reasonAt(path),
+    reasons: [...held.reasons, ...reasons],
+    incomplete: waits.filter(({ why }) => why === 'incomplete').map(({ path }) => path),
+  };
+}
+
+function heldForDisputes(replica: Replica, state: TreeState, owner: CopyOwner): HeldFiles {
   const disputes = openDisputes(replica);
   if (disputes.length === 0) return NOTHING_HELD;
   const held = nodesToHold(replica, disputes, filesOnDisk(replica, state));

@@ -30,9 +30,14 @@ function lastEditsIn(ops: readonly NodeOp[], counts: (edit: NodeOp) => boolean):
 /**
  * A change writes the versions that stay in conflict before its own. Each was a whole version before, or
  * a version of the hidden text. Those of the text are in the order of their authors' last edits.
+ *
+ * A change that `wn` commits by itself has no version of its own. A new content there comes from the
+ * newest whole version, and a text that it carries is an edit of an older one (`commit/showRewrite.ts`).
  */
 export function firstStampOfVersion(replica: Replica, node: NodeId, written: Stamp): Stamp {
   const ops = [...liveOpsOnNode(replica, node, 'newest first')];
+  const { history } = replica;
+  const keeping = ops.filter(({ op }) => op.op === 'field' && op.path[0] === ATTRIBUTE.kept);
   const writes = ops.flatMap(({ op, ref, at }) => {
     const isBody = op.op === 'field' && isWholeWrite(op);
     const arg = isBody ? orNull(() => register.decode(op.arg, ref.log)) : null;
@@ -40,13 +45,24 @@ export function firstStampOfVersion(replica: Replica, node: NodeId, written: Sta
   });
   for (let write = writes.find(({ at }) => at === written); write !== undefined;) {
     const { ref, at, value } = write;
-    const later = writes.filter(
-      (other) => other.at > at && belongToSameChange(replica.history, ref, other.ref),
-    );
-    if (later.length === 0) return at;
+    const isInChange = (other: Pick<NodeOp, 'ref'>): boolean =>
+      belongToSameChange(history, ref, other.ref);
+    const later = writes.filter((other) => other.at > at && isInChange(other));
+    const isAutomatic = keeping.some(isInChange);
+    if (later.length === 0 && !isAutomatic) return at;
     write = writes.find((other) => other.at < at && sameValue(other.value, value));
-    if (write === undefined)
-      return lastEditsIn(ops, (edit) => edit.at < at)[later.length - 1]?.at ?? at;
+    if (write !== undefined) continue;
+    if (!isAutomatic) return lastEditsIn(ops, (edit) => edit.at < at)[later.length - 1]?.at ?? at;
+    const newest = writes.find(
+      (other) => other.at < at && other.value !== undefined && !isInChange(other),
+    );
+    if (newest === undefined || value === undefined) return at;
+    if (later.length > 0)
+      return (
+        lastEditsIn(ops, (edit) => edit.at < at && !history.inPast(newest.ref, edit.ref))[0]?.at ??
+        at
+      );
+    write = newest;
   }
   return written;
 }

@@ -1,4 +1,4 @@
-/** The files that stay as they are until a conflict is decided. `../hold/heldFiles.ts` finds them. */
+/** The files that stay as they are until a conflict is decided or merged. `../hold/heldFiles.ts` finds them. */
 import type { NodeId } from '../../core/model/ids.js';
 import type { SkippedPath } from '../paths/names.js';
 import type { WritePlanInput } from './plan.js';
@@ -11,6 +11,8 @@ export interface HeldFiles {
   readonly conflictAt: (path: string) => string | undefined;
   /** A folder stands for its contents. */
   readonly reasons: readonly SkippedPath[];
+  /** The held files, without a reason, that wait for the content of a concurrent version. */
+  readonly incomplete?: readonly string[];
   /** True if a file from before the dispute is missing, as in a copy that was made during it. */
   readonly lacksOlderFiles: boolean;
   /** Writes missing files as they were before the conflict, and returns their number. */

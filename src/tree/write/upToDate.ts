@@ -10,7 +10,7 @@ import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { sameHeads } from '../../crdt/text/op.js';
 import type { Value } from '../../crdt/value.js';
-import { decodeBlobRef } from '../../repo/blobs/api.js';
+import { currentBlobRefs, decodeBlobRef } from '../../repo/blobs/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { unpackBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { equalFieldsOrUnset } from '../fields/field.js';
@@ -20,6 +20,7 @@ import { isPrivacyUpToDate } from './applyPrivacy.js';
 import { statOf } from './onDisk.js';
 import { hasLaterOwnEdit, withCorrectedBase } from '../text/recordedBase.js';
 import { currentBase, fileHash, textHeadsOf, renderNode } from '../text/renderFile.js';
+import { hasHadWholeText } from '../text/rewrites.js';
 import type { TreeState } from '../snapshot/state.js';
 import { writeTargetsOf, type WriteTargets } from './targets.js';
 import { heldPointOf } from '../scan/heldDisks.js';
@@ -161,11 +162,15 @@ export function pathsInUse(
   });
 }
 
-/** Whether the file shown at a path lacks some of its chunks. */
+/** Whether the file shown at a path lacks some of its chunks, or those of a text that it may merge with. */
 export function lacksChunks({ view }: Replica, path: string): boolean {
-  const entry = view.entry(path);
-  const content = entry === null ? null : view.content(entry.node);
-  return content?.kind === 'blob' && !view.holdsBlob(content.ref);
+  const node = view.entry(path)?.node;
+  if (node === undefined) return false;
+  const content = view.content(node);
+  const rivals = hasHadWholeText({ view }, node) ? currentBlobRefs(view.record(node)) : [];
+  return [...(content.kind === 'blob' ? [content.ref] : []), ...rivals].some(
+    (ref) => !view.holdsBlob(ref),
+  );
 }
 
 /** Whether the view renders to the entry's hash. Exact, but slower than comparing versions. */
