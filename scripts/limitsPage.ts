@@ -103,8 +103,8 @@ export const OTHER_SECTIONS: readonly Section[] = [
       ['TEXT_BYTES_MAX', 'a text', 'doesn’t merge, as with `merge: whole`'],
       [
         'HANDWRITTEN_LINE_BYTES_MAX',
-        'a line near the start, except in prose',
-        'counts as generated; `merge: text` lets it merge',
+        'a line near the start, except in prose and notebooks',
+        'counts as generated if such lines are most of the file; `merge: text` lets it merge',
       ],
       ['HANDWRITTEN_CODE_BYTES_MAX', 'new code or settings', 'counts as generated, too'],
       [

@@ -74,7 +74,7 @@ export const OVERWRITTEN_FILES_KEPT_MS = 7 * 24 * 3_600_000;
 export const OVERWRITTEN_FILES_BYTES_MAX = 256 * MIB;
 
 // Reading files (src/tree)
-/** A longer line marks code as minified or generated. */
+/** Code that has mostly longer lines is minified or generated. */
 export const HANDWRITTEN_LINE_BYTES_MAX = 2_000;
 /** Larger code comes from a build. Merging two builds as texts would take minutes, and not run. */
 export const HANDWRITTEN_CODE_BYTES_MAX = 1 * MIB;

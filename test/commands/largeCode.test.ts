@@ -14,7 +14,7 @@ const START = STEPS.slice(0, 10).join('');
 describe('large code', () => {
   it('is whole from one byte above the limit, unlike notes, tables and logs', () => {
     const kindOf = (path: string, head: string, more: number) =>
-      classifyContent(path, HANDWRITTEN_CODE_BYTES_MAX + more, Buffer.from(head));
+      classifyContent(path, Buffer.alloc(HANDWRITTEN_CODE_BYTES_MAX + more, head));
     for (const [path, head, kind] of [
       ['main.js', START, 'whole'],
       ['styles.css', 'a {\n  color: red;\n}\n', 'whole'],

@@ -1,4 +1,4 @@
-/** Conflicts that a size limit or an older program causes say so. */
+/** Conflicts of whole files say why they are, and so do those that a limit or an older program causes. */
 import assert from 'node:assert/strict';
 import { conflictResult } from '../../src/app/results/conflict.js';
 import { utf8 } from '../../src/core/bytes.js';
@@ -10,20 +10,29 @@ import { World } from '../simulation/world.js';
 
 const PATH = 'stock.csv';
 
-async function save({ files, work, clock }: Device, text: string): Promise<void> {
+type Content = string | Uint8Array;
+
+async function save({ files, work, clock }: Device, text: Content, path = PATH): Promise<void> {
   clock.jump(2_000);
-  files.save(PATH, utf8(text));
+  files.save(path, typeof text === 'string' ? utf8(text) : text);
   await work.commit({ message: null });
 }
 
-async function afterMerge(base: string, earlier: string, later: string): Promise<Device> {
+async function afterMerge(
+  base: Content,
+  earlier: Content,
+  later: Content,
+  path = PATH,
+  rules: Record<string, string> = {},
+): Promise<Device> {
   const world = await World.begin(1, 2);
   const [ann, ben] = [world.device(0), world.device(1)];
-  await save(ann, base);
+  for (const [name, text] of Object.entries(rules)) await save(ann, text, name);
+  await save(ann, base, path);
   await world.sync(ben, ann);
-  await save(ann, earlier);
+  await save(ann, earlier, path);
   ben.clock.jump(ann.clock.wallMs() - ben.clock.wallMs());
-  await save(ben, later);
+  await save(ben, later, path);
   await world.sync(ben, ann);
   await ann.work.updateFiles();
   await ann.reopen();
@@ -40,6 +49,47 @@ describe('the reason of a conflict', function () {
   it('names the size above which a file doesn’t merge', async () => {
     const ann = await afterMerge('a\n', 'b\n', `a\n${'x'.repeat(TEXT_BYTES_MAX)}`);
     assert.equal(reasons(ann), 'a file above 4 MiB doesn’t merge');
+  });
+
+  const rows = (word: string): string =>
+    Array.from({ length: 3_000 }, (_, at) => `${at},${word}\n`).join('');
+  const WHOLE: [RegExp, string, (word: string) => Content, Record<string, string>?][] = [
+    [/^files of this type/, 'photo.jpg', (word) => `\0${word}`],
+    [/^files of this type/, 'yarn.lock', (word) => word],
+    [/^binary files/, 'data.out', (word) => `\0${word}`],
+    [/^its first lines/, 'api.js', (word) => `// @generated\n${word}\n`],
+    [/lines above 2000 bytes/, 'app.js', (word) => word.repeat(3_000)],
+    [/code or data above 1 MiB/, 'app.js', (word) => `${word.repeat(99)};\n`.repeat(11_000)],
+    [/isn’t in UTF-8/, 'a.txt', (word) => Buffer.from(`\ufeff${word}\n`, 'utf16le')],
+    [/has rewritten/, PATH, rows],
+    [
+      /^wn.yaml sets/,
+      PATH,
+      (word) => word,
+      { 'wn.yaml': "types: { t: { match: '*.csv', merge: whole } }" },
+    ],
+    [/.gitattributes/, PATH, (word) => word, { '.gitattributes': '*.csv -merge\n' }],
+  ];
+  for (const [reason, path, version, rules] of WHOLE) {
+    it(`is ${reason.source} for the whole of ${path}`, async () => {
+      const ann = await afterMerge(version('a'), version('b'), version('c'), path, rules);
+      assert.match(reasons(ann), reason);
+    });
+  }
+
+  it('is not needed for two cells of a notebook that begins with a plot', async () => {
+    const notebook = (...texts: string[]): string => {
+      const plot = { id: 'plot', outputs: [{ data: { 'image/png': 'iVBO'.repeat(50_000) } }] };
+      const cells = texts.map((text, at) => ({ id: `text${at}`, source: [text] }));
+      return JSON.stringify({ cells: [plot, ...cells] }, null, 1);
+    };
+    const ann = await afterMerge(
+      notebook('a', 'b'),
+      notebook('load', 'b'),
+      notebook('a', 'sum'),
+      'a.ipynb',
+    );
+    assert.deepEqual([ann.files.text('a.ipynb'), reasons(ann)], [notebook('load', 'sum'), '']);
   });
 
   it('names the number of rows above which a table is one conflict', async () => {

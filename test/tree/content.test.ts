@@ -11,8 +11,7 @@ function kindOf(
   content: string | Uint8Array = 'text\n',
   merge?: 'text' | 'whole',
 ): ContentKind {
-  const bytes = Buffer.from(content);
-  return classifyContent(path, bytes.byteLength, bytes.subarray(0, CLASSIFY_HEAD_BYTES), merge);
+  return classifyContent(path, Buffer.from(content), merge);
 }
 
 const paragraph = 'word '.repeat(2_000);
@@ -80,6 +79,18 @@ describe('tree/content', () => {
       assert.equal(kindOf(path, paragraph), 'text');
   });
 
+  it('is whole only if most of its bytes are in long lines', () => {
+    const long = `${'x'.repeat(10_000)}\n`;
+    const short = (bytes: number): string => 'x,y,z,0,1\n'.repeat(bytes / 10);
+    assert.equal(kindOf('feed.csv', long + short(10_000)), 'text');
+    assert.equal(kindOf('feed.csv', long + short(9_990)), 'whole');
+    assert.equal(kindOf('feed.csv', long + short(19_990) + long.trim()), 'whole');
+    assert.equal(kindOf('page.html', short(10_000) + long.repeat(9)), 'text');
+  });
+
+  it('is text for a notebook, whatever its lines are', () =>
+    assert.equal(kindOf('Sales.IPYNB', 'x'.repeat(2_000_000)), 'text'));
+
   it('is a blob where it is not UTF-8, whatever the name', () => {
     assert.equal(kindOf('a.md', Uint8Array.of(0x61, 0xff)), 'blob');
     assert.equal(kindOf('a.json', Uint8Array.of(0x61, 0, 0x62)), 'blob');
@@ -93,9 +104,8 @@ describe('tree/content', () => {
   });
 
   it('is text up to the bound on size and a blob past it', () => {
-    const head = Buffer.alloc(CLASSIFY_HEAD_BYTES, 'a\n');
-    assert.equal(classifyContent('a.md', TEXT_BYTES_MAX, head), 'text');
-    assert.equal(classifyContent('a.md', TEXT_BYTES_MAX + 1, head), 'blob');
+    assert.equal(kindOf('a.md', Buffer.alloc(TEXT_BYTES_MAX, 'a\n')), 'text');
+    assert.equal(kindOf('a.md', Buffer.alloc(TEXT_BYTES_MAX + 1, 'a\n')), 'blob');
   });
 
   it('is what the schema says, as far as that can be', () => {

@@ -1,6 +1,5 @@
 /** A conflict as `--json` shows it: the winning value, and each losing value with its author. */
 import { utf8 } from '../../core/bytes.js';
-import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import { parseDevice, showId } from '../../core/model/ids.js';
 import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
@@ -17,7 +16,6 @@ import { lateWorkDecision } from '../../tree/conflicts/lateWork.js';
 import { replacedEditsDecision } from '../../tree/conflicts/replacedEdits.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
-import { isMedia } from '../../tree/scan/largeFiles.js';
 import {
   chosenClashText,
   commitStampOf,
@@ -32,6 +30,7 @@ import {
 } from './authorship.js';
 import { describeLateWork, lateWorkResult, type LateWorkResult } from './lateWork.js';
 import { fieldName, fieldValueForJson } from './operations.js';
+import { whyWholeFile } from './wholeFileReason.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -147,7 +146,7 @@ export function conflictResult(replica: Replica, conflict: Conflict): ConflictRe
   const { node, path, kind } = conflict;
   const sideAt = sideDescriber(replica, conflict);
   const found = sides(replica, conflict, sideAt);
-  const reason = reasonOf(conflict, found);
+  const reason = reasonOf(replica, conflict);
   return {
     id: showId(node),
     path,
@@ -229,14 +228,9 @@ function lostVersion(
   return { ...sideAt(lost, commitStampOf(replica, lostBy)), ...(alsoBy.length > 0 && { alsoBy }) };
 }
 
-function reasonOf(conflict: Conflict, { kept, lost }: Sides): string | undefined {
+function reasonOf(replica: Replica, conflict: Conflict): string | undefined {
   if (conflict.kind === 'text') return conflict.place.clash.reason;
-  // Pictures and films don't merge at any size.
-  if (conflict.kind !== 'body' || isMedia(conflict.path)) return undefined;
-  const isTooLarge = [kept, ...lost.map(({ value }) => value)].some(
-    (side) => side instanceof Object && 'size' in side && Number(side.size) > TEXT_BYTES_MAX,
-  );
-  return isTooLarge ? `a file above ${TEXT_BYTES_MAX / 2 ** 20} MiB doesn’t merge` : undefined;
+  return conflict.kind === 'body' ? whyWholeFile(replica, conflict) : undefined;
 }
 
 /** Under `wn up`, each save is an edit. */

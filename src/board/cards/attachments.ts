@@ -20,7 +20,7 @@ import { baseName, joinPath, parentPath } from '../../tree/paths/names.js';
 import { isMedia, mediaEndings, sizeLimitOf } from '../../tree/scan/largeFiles.js';
 import { wholeContentValue } from '../../tree/scan/readContent.js';
 import { secretCheckOf } from '../../tree/scan/secretCheck.js';
-import { classifyContent, CLASSIFY_HEAD_BYTES } from '../../tree/text/content.js';
+import { classifyContent } from '../../tree/text/content.js';
 import { newTextOps } from '../../tree/text/newText.js';
 import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
@@ -248,8 +248,7 @@ function mergeableText(
   bytes: Uint8Array,
 ): DecodedText | null {
   const schema = work.schemaInForce();
-  const head = bytes.subarray(0, CLASSIFY_HEAD_BYTES);
-  if (classifyContent(path, bytes.byteLength, head, schema.mergeOf(path)) !== 'text') return null;
+  if (classifyContent(path, bytes, schema.mergeOf(path)) !== 'text') return null;
   const decoded = decodeText(bytes);
   return decoded.ok && newTextOps(replica, anyNode, path, decoded.text, schema) ? decoded : null;
 }

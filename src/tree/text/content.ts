@@ -1,7 +1,6 @@
 /**
  * Decides how a new file's content is stored. `text` merges by character. `whole` is one register,
- * for formats that a character merge would break. Anything else is a `blob`. Only the name, the size
- * and the first bytes count.
+ * for formats that a character merge would break. Anything else is a `blob`.
  */
 import { bufferOf } from '../../core/bytes.js';
 import {
@@ -14,7 +13,10 @@ import { baseName } from '../paths/names.js';
 
 export type ContentKind = 'text' | 'whole' | 'blob';
 
-/** Number of leading bytes that `classify` needs. */
+/** What shows that a program has written a text for programs. */
+export type GeneratedSign = 'name' | 'size' | 'mark' | 'lines';
+
+/** Number of leading bytes that tell a text from other content. */
 export const CLASSIFY_HEAD_BYTES = 8 * 1024;
 
 /** Lock files that don't end in `.lock`. */
@@ -40,24 +42,45 @@ const PROSE_ENDING = /\.(?:md|markdown|mdx|txt|text|rst|adoc|asciidoc|org|tex|ty
 const GENERATED_MARK = /@generated\b|\bcode generated\b[^\n]{0,200}\bdo not edit\b/i;
 const GENERATED_MARK_BYTES = 1024;
 
+/** The cells of a notebook merge, however long the lines of its plots are. */
+const NOTEBOOK_ENDING = /\.ipynb$/;
+
 /**
- * `size`: in bytes. `head`: the first `HEAD_BYTES`, or the whole file. `merge`: the schema's choice
- * for this path. A `text` may still turn out invalid further on: then `decodeText` refuses it, and
- * it becomes a blob. `isCommittedText` keeps code a text when it grows large.
+ * `merge`: the schema's choice for this path. A `text` may still turn out invalid after its first
+ * bytes: then `decodeText` refuses it, and it becomes a blob. `isCommittedText` keeps code a text when
+ * it grows large.
  */
 export function classifyContent(
   path: string,
-  size: number,
-  head: Uint8Array,
+  bytes: Uint8Array,
   merge?: 'text' | 'whole',
   isCommittedText = (): boolean => false,
 ): ContentKind {
-  if (size > TEXT_BYTES_MAX || !looksUtf8(bufferOf(head), head.byteLength < size)) return 'blob';
-  if (merge !== undefined) return merge;
-  const name = baseName(path).toLowerCase();
-  if (WHOLE_NAMES.has(name) || WHOLE_ENDING.test(name)) return 'whole';
-  if (size > HANDWRITTEN_CODE_BYTES_MAX && isCode(path, head) && !isCommittedText()) return 'whole';
-  return !isProse(name) && looksGenerated(bufferOf(head)) ? 'whole' : 'text';
+  const size = bytes.byteLength;
+  if (size > TEXT_BYTES_MAX || !looksUtf8(headOf(bytes), size > CLASSIFY_HEAD_BYTES)) return 'blob';
+  return merge ?? (signOfGenerated(path, bytes, isCommittedText) === null ? 'text' : 'whole');
+}
+
+/** Null for a text that merges. */
+export function signOfGenerated(
+  path: string,
+  bytes: Uint8Array,
+  isCommittedText: () => boolean,
+): GeneratedSign | null {
+  const [name, head] = [baseName(path).toLowerCase(), headOf(bytes)];
+  if (WHOLE_NAMES.has(name) || WHOLE_ENDING.test(name)) return 'name';
+  const isLarge = bytes.byteLength > HANDWRITTEN_CODE_BYTES_MAX;
+  if (isLarge && isCode(path, head) && !isCommittedText()) return 'size';
+  if (isProse(name) || NOTEBOOK_ENDING.test(name)) return null;
+  if (GENERATED_MARK.test(head.toString('utf8', 0, GENERATED_MARK_BYTES))) return 'mark';
+  // A minifier's lines are long from the start, unlike a picture that is embedded in a page.
+  const isMinified =
+    bytesInLongLines(head) > 0 && 2 * bytesInLongLines(bufferOf(bytes)) > bytes.byteLength;
+  return isMinified ? 'lines' : null;
+}
+
+function headOf(bytes: Uint8Array): Buffer {
+  return bufferOf(bytes.subarray(0, CLASSIFY_HEAD_BYTES));
 }
 
 export function isProse(path: string): boolean {
@@ -87,12 +110,17 @@ function looksUtf8(head: Buffer, cut: boolean): boolean {
   }
 }
 
-function looksGenerated(head: Buffer): boolean {
-  // Jumps to the last line end in reach, since a search for each would take long.
-  for (let start = 0; head.length - start > HANDWRITTEN_LINE_BYTES_MAX;) {
-    const newline = head.lastIndexOf(0x0a, start + HANDWRITTEN_LINE_BYTES_MAX);
-    if (newline < start) return true;
-    start = newline + 1;
+function bytesInLongLines(bytes: Buffer): number {
+  let count = 0;
+  for (let start = 0; bytes.length - start > HANDWRITTEN_LINE_BYTES_MAX;) {
+    // Jumps to the last line end in reach, since a search for each would take long.
+    let end = bytes.lastIndexOf(0x0a, start + HANDWRITTEN_LINE_BYTES_MAX);
+    if (end < start) {
+      const newline = bytes.indexOf(0x0a, start);
+      end = newline < 0 ? bytes.length : newline;
+      count += end - start;
+    }
+    start = end + 1;
   }
-  return GENERATED_MARK.test(head.toString('utf8', 0, GENERATED_MARK_BYTES));
+  return count;
 }
