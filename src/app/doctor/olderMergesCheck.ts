@@ -26,6 +26,9 @@ const RULES_OF_RELEASE = new Map<string, number>([
   ['0.4.0', MERGE_RULES.whole],
   ['0.5.0', MERGE_RULES.fewest],
   ['0.6.0', MERGE_RULES.frontMatter],
+  ['0.7.0', MERGE_RULES.placed],
+  ['0.8.0', MERGE_RULES.answers],
+  ['0.9.0', MERGE_RULES.answers],
 ]);
 const COMMITS_SEARCHED_MAX = 50;
 

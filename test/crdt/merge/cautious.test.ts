@@ -141,9 +141,9 @@ describe('a cautious merge', () => {
     ['a.conf', 'a 1¶¶b 1¶¶c 1¶', 'a 2¶¶b 2¶¶c 2¶', 'a 1¶¶b 3¶¶c 1¶', 'a 2¶¶«b 3¶¦b 2¶»¶c 2¶'],
     ['a.js', 'f({¶ a: 1¶})¶g(1)¶', 'f({¶ a: 2¶})¶g(2)¶', 'f({¶ a: 3¶})¶g(1)¶', 'f({¶« a: 3¶¦ a: 2¶»})¶g(2)¶'],
   ]);
-  merge('takes neighbouring values', [
+  merge('takes an addition beside another change', [
     ['package.json', '{"name":"a","d":{}}', '{"name":"b","d":{}}', '{"name":"a","d":{"x":1}}', '{"name":"b","d":{"x":1}}'],
-    ['app.yml', 'name: a¶port: 1¶', 'name: b¶port: 1¶', 'name: a¶port: 2¶', 'name: b¶port: 2¶'],
+    ['app.yml', 'name: a¶port: 1¶', 'name: b¶port: 1¶', 'name: a¶user: c¶port: 1¶', 'name: b¶user: c¶port: 1¶'],
     added('a.yml', 'e:¶- A=1¶', '- B=1¶', '- C=1¶', '- C=1¶- B=1¶'),
     added('iam.yml', '- s3:List¶', '- s3:Get¶', '- s3:Put¶', '- s3:Put¶- s3:Get¶'),
     added('a.toml', 'a = 1¶', '[t.a]¶x = 1¶', '[t.b]¶x = 1¶', '[t.b]¶x = 1¶[t.a]¶x = 1¶'),

@@ -53,14 +53,16 @@ describe('a record in the place of a deleted one', () => {
     ['a.toml', '[[bill]]¶what = "rent 03"¶sum = 500¶paid = "no"¶'],
   ] as const;
   for (const [path, text] of files) {
-    it(`gets no edit of the old one in ${path}, where other fields merge`, () => {
+    it(`gets no edit of the old one in ${path}`, () => {
       const base = text.replaceAll('¶', '\n');
       const [paid, replaced] = [base.replace('no', 'yes'), base.replace('03', '04')];
       const { text: shown, clashes } = mergeFile(path, base, paid, replaced);
       assert.equal(shown, replaced);
       assert.match(clashes[0]!.lost, /yes/);
       assert.equal(mergeFile(path, base, replaced, paid).clashes.length, 1);
-      assert.equal(merged(path, base, paid, base.replace('500', '7')), paid.replace('500', '7'));
+      // The cells of a row merge, unlike the values of settings on lines that touch.
+      if (/\.(?:csv|md)$/.test(path))
+        assert.equal(merged(path, base, paid, base.replace('500', '7')), paid.replace('500', '7'));
     });
   }
 
@@ -189,7 +191,7 @@ describe('in data', () => {
     ['JSON merges within a note', 'a.md',
       '~~~json¶[¶1¶]¶~~~¶', '~~~json¶[¶1,¶2¶]¶~~~¶', '~~~json¶[¶1,¶3¶]¶~~~¶',
       '~~~json¶[¶1,¶3,¶2¶]¶~~~¶'],
-    ['numbers merge by position', 'a.json',
+    ['numbers merge by position', 'a.canvas',
       '[0,0,9]', '[9,0,0]', '[0,9,0]',
       '[9,9,0]'],
     ['a pair stays a pair', 'a.json',

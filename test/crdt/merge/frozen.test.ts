@@ -9,7 +9,7 @@ import {
 import { mergeFile } from './inOrder.js';
 
 /**
- * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5, and with the first code for 6 to 10. Another hash means that
+ * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5, and with the first code for 6 to 11. Another hash means that
  * stored history changes.
  */
 const HASHES = [
@@ -23,6 +23,7 @@ const HASHES = [
   [8, '8255930012e8dc0d'],
   [9, '7fc08d34328d5290'],
   [10, '166089d6cbed88a6'],
+  [11, 'ec204e73c14b90c0'],
 ] as const;
 
 describe('the rules of old marks', () => {
@@ -44,7 +45,7 @@ describe('the rules of old marks', () => {
     assert.deepEqual([hashOfHistories(6), byLines], ['1e6bf9cd56e58b57', 'd649df27aae60728']);
   });
 
-  for (const mark of [7, 8, 9, 10]) {
+  for (const mark of [7, 8, 9, 10, 11]) {
     it(`give the same texts and conflicts as ever in histories of the mark ${mark}`, () => {
       const hashes = [
         hashOfHistories(mark),
@@ -78,10 +79,15 @@ describe('the rules of old marks', () => {
   });
 
   it('give the same texts and conflicts as ever for moves, rewraps and renames', () => {
-    const hashes = [8, 9, 10].map((mark) =>
+    const hashes = [8, 9, 10, 11].map((mark) =>
       hashOfOrdinaryEdits((path, base, one, other) => mergeFile(path, base, one, other, mark)),
     );
     // The first was computed with the release bc987617.
-    assert.deepEqual(hashes, ['56aa8a49a5220d95', 'f88a2e014ce7fbee', 'c15450b8c5b0b53e']);
+    assert.deepEqual(hashes, [
+      '56aa8a49a5220d95',
+      'f88a2e014ce7fbee',
+      'c15450b8c5b0b53e',
+      '52c89926aea24e8c',
+    ]);
   });
 });

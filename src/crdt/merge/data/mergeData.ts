@@ -110,6 +110,12 @@ export function isValidData(path: string, text: string): boolean {
   }
 }
 
+/** Null if the text doesn't parse, or is above a limit. */
+export function readData(path: string, text: string, ids: ValueInterner): DataDocument | null {
+  const format = formatOf(path, text.length);
+  return format === undefined ? null : readOrNull(() => format.read(text, ids, format.valuesMax));
+}
+
 /** True for JSON, YAML and TOML files. */
 export function isDataFile(path: string): boolean {
   return FORMATS.some(({ names }) => names.test(path));
@@ -134,10 +140,10 @@ const JSON_START = /^\s*[[{/]/;
 export function exceededDataLimit(path: string, text: string): string | undefined {
   const format = formatOf(path, 0);
   if (format === undefined) return undefined;
-  const { charsMax, valuesMax, read } = format;
+  const { charsMax, valuesMax } = format;
   if (text.length > charsMax)
     return `a file of this format above ${charsMax / 1024} KiB merges by lines`;
-  const isReadable = readOrNull(() => read(text, new ValueInterner(), valuesMax)) !== null;
+  const isReadable = readData(path, text, new ValueInterner()) !== null;
   if (isReadable || !isValidData(path, text)) return undefined;
   return `data with more than ${valuesMax} values, ${DATA_DEPTH_MAX} levels or unusual syntax merges by lines`;
 }
