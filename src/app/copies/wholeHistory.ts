@@ -78,7 +78,7 @@ async function writeAndJudge<Result extends WrittenHistory>(
     const message = `the file is written, but lacks ${omitted}; for a whole one, run the command in a copy that has all folders`;
     return { outcome: new ResultWithExitCode(result, EXIT.partly, message), hasGaps: false };
   }
-  if (isWhole) return { outcome: await partlyIfIncomplete(replica, result), hasGaps: false };
+  if (isWhole) return { outcome: partlyIfIncomplete(replica, result), hasGaps: false };
   const message = `the file is written, but lacks some contents: ${chunks.whyIncomplete()}`;
   return { outcome: new ResultWithExitCode(result, EXIT.partly, message), hasGaps: true };
 }

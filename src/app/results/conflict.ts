@@ -8,7 +8,12 @@ import { isWaitingChange } from '../../crdt/text/clashes.js';
 import type { Value } from '../../crdt/value.js';
 import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { authorOfWrite, authorsStamp, chooseSide, isByThisCopy } from '../../tree/conflicts/chooseSide.js';
+import {
+  authorOfWrite,
+  authorsStamp,
+  chooseSide,
+  isByThisCopy,
+} from '../../tree/conflicts/chooseSide.js';
 import { sidesOfConflict } from '../../tree/conflicts/conflictSides.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
 import { isFileWithoutStrongState } from '../../tree/text/contentSides.js';
@@ -359,7 +364,9 @@ function sideDescriber(replica: Replica, conflict: Conflict): DescribeSide {
 
 /** The author of the value that shows, in a conflict of a field or of a whole file. */
 export function keptAuthor(replica: Replica, conflict: Conflict): LosingValue | null {
-  return 'field' in conflict ? sideDescriber(replica, conflict)(null, authorsStamp(conflict.field)) : null;
+  return 'field' in conflict
+    ? sideDescriber(replica, conflict)(null, authorsStamp(conflict.field))
+    : null;
 }
 
 function commitIdOf({ history }: Replica, at: Stamp): string | null {

@@ -5,7 +5,6 @@ import {
   TEXT_BYTES_MAX,
 } from '../../core/limits.js';
 import { encodingOf } from '../../core/text/encodings.js';
-import type { Value } from '../../crdt/value.js';
 import { decodeBlobRef } from '../../repo/blobs/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
@@ -13,6 +12,7 @@ import { committedSchema } from '../../tree/fields/committedSchema.js';
 import { isMedia } from '../../tree/scan/largeFiles.js';
 import { signOfGenerated, type GeneratedSign } from '../../tree/text/content.js';
 import { hasHadWholeText } from '../../tree/text/rewrites.js';
+import { bytesOfWhole } from '../../tree/text/contentSides.js';
 
 const BY_TYPE = 'files of this type don’t merge';
 
@@ -39,12 +39,12 @@ export function whyWholeFile(
   );
   if (values.some((value) => (decodeBlobRef(value)?.size ?? 0) > TEXT_BYTES_MAX))
     return `a file above ${TEXT_BYTES_MAX / 2 ** 20} MiB doesn’t merge`;
-  const versions = values.map((value) => bytesOf(replica, value));
+  const versions = values.map((value) => bytesOfWhole(replica, value));
   const present = versions.filter((bytes) => bytes !== null);
   const encodings = present.map(encodingOf);
   if (encodings.includes(null)) return 'binary files don’t merge';
   if (encodings.some((encoding) => encoding !== 'ascii' && encoding !== 'utf-8'))
-    return 'a version isn’t in UTF-8, so its changes merge either all or not at all';
+    return 'a version isn’t in UTF-8, so the file is stored whole';
   const isStrong = view.record(node).strong !== null;
   const isRewritten = hasHadWholeText(replica, node);
   for (const bytes of merge === 'text' ? [] : present) {
@@ -54,12 +54,6 @@ export function whyWholeFile(
   if (isStrong) return 'a strong commit has written the file as a whole';
   if (present.length < versions.length) return 'this copy lacks one of the versions';
   return isRewritten
-    ? 'somebody has rewritten much of the file, so its changes merge either all or not at all'
+    ? 'somebody has rewritten much of the file, so it is stored whole'
     : 'a rule in .gitattributes, an earlier wn.yaml or an older wn has kept it from merging';
-}
-
-function bytesOf({ view }: Replica, value: Value): Uint8Array | null {
-  if (value instanceof Uint8Array) return value;
-  const blob = decodeBlobRef(value);
-  return blob && view.blob(blob);
 }

@@ -3,23 +3,20 @@
  * fold may show Ann's version, which would put all of Monday's figures back on every disk. So the copy
  * that finds such a conflict commits an edit that shows the rewrite, and keeps the conflict open.
  */
-import { bufferOf } from '../../core/bytes.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH, type Op } from '../../core/model/op.js';
-import { decodeWith, encodingOf } from '../../core/text/encodings.js';
 import { isRewrite } from '../../crdt/diff/rewrite.js';
 import { register, type RegisterEntry } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import { sameValue, type Value } from '../../crdt/value.js';
-import { decodeBlobRef } from '../../repo/blobs/api.js';
 import { newestUnseenEditStamp } from '../../repo/fold/api.js';
 import { commitOfStamp, commonFrontier, type CommitRef } from '../../repo/history/api.js';
 import { nodeAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { registerOverwriteOp } from '../fields/fieldOps.js';
 import { wholeContentValue } from '../scan/readContent.js';
-import { bodyWriteOps, hasContentConflict } from '../text/contentSides.js';
+import { bodyWriteOps, bytesOfWhole, hasContentConflict } from '../text/contentSides.js';
 import { renderNode } from '../text/renderFile.js';
 import { hasHadWholeText } from '../text/rewrites.js';
 import type { KeepingEdit } from './keepEdited.js';
@@ -29,6 +26,7 @@ import {
   textsOfDifferentVersions,
   wholeVersionWrites,
 } from './wholeSides.js';
+import { textOfBytes } from '../text/mergeBytes.js';
 
 /** Null unless the file shows a small edit of an older version, in conflict with a rewrite. */
 export function showRewrite(replica: Replica, node: NodeId, path: string): KeepingEdit | null {
@@ -75,7 +73,7 @@ function showWholeVersion(replica: Replica, node: NodeId, path: string): Keeping
   if (isText && !isNewerThanText(replica, node, entries, rival)) return null;
   // A text has had only small edits, so it can stand in for a base that this copy may lack.
   const older = isText ? replica : commonVersion(replica, node, entries[0]!, rival);
-  const [base, rewrite] = [older && bytesIn(older, node, path), bytesOfValue(replica, rival.value)];
+  const [base, rewrite] = [older && bytesIn(older, node, path), bytesOfWhole(replica, rival.value)];
   if (base === null || rewrite === null || !rewrites(base, rewrite)) return null;
   const shown = isText ? base : bytesIn(replica, node, path);
   if (shown === null || (!isText && rewrites(base, shown))) return null;
@@ -132,20 +130,8 @@ function bytesIn(state: FoldedState, node: NodeId, path: string): Uint8Array | n
   return file?.type === 'file' && file.size <= TEXT_BYTES_MAX ? file.read() : null;
 }
 
-function bytesOfValue({ view }: Replica, value: Value | undefined): Uint8Array | null {
-  if (value instanceof Uint8Array) return value;
-  const ref = decodeBlobRef(value ?? null);
-  return ref !== null && ref.size <= TEXT_BYTES_MAX ? view.blob(ref) : null;
-}
-
 /** Other line ends, or another form of Unicode, are no rewrite. */
 function rewrites(before: Uint8Array, after: Uint8Array): boolean {
-  const [from, to] = [before, after].map((bytes) => {
-    const encoding = encodingOf(bytes);
-    if (encoding === null) return undefined;
-    const text =
-      encoding === 'legacy' ? bufferOf(bytes).toString('latin1') : decodeWith(encoding, bytes);
-    return text?.replaceAll('\r\n', '\n');
-  });
-  return from !== undefined && to !== undefined && isRewrite(from, to);
+  const [from, to] = [textOfBytes(before), textOfBytes(after)];
+  return from !== null && to !== null && isRewrite(from, to);
 }

@@ -11,7 +11,7 @@ import { pathKey } from '../../crdt/registry.js';
 import { encodeBlobRef, type BlobOutline, type ChunkSpan } from '../../repo/blobs/api.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
-import { classifyContent, CLASSIFY_HEAD_BYTES } from '../text/content.js';
+import { classifyContent } from '../text/content.js';
 import { isInOtherEncoding } from '../../core/text/encodings.js';
 import { decodeText, encodeText, type EolAndBom } from '../../core/text/textForm.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -121,8 +121,7 @@ export function contentOf(
   const { replica, schema } = reading;
   const isTooLong = bytes.byteLength > STRONG_TEXT_BYTES_MAX && isTextWrittenWhole(reading, node);
   const merge = isTooLong ? 'whole' : schema.mergeOf(path);
-  const head = bytes.subarray(0, CLASSIFY_HEAD_BYTES);
-  const kind = classifyContent(path, bytes.byteLength, head, merge, () => hasText(replica, node));
+  const kind = classifyContent(path, bytes, merge, () => hasText(replica, node));
   const decoded = kind === 'text' ? decodeText(bytes) : null;
   if (decoded?.ok !== true) {
     const isEncoded = node !== null && isInOtherEncoding(bytes);

@@ -35,7 +35,7 @@ import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
 import { mergeUnion } from '../../crdt/merge/mergeUnion.js';
 import type { Schema } from '../fields/schema.js';
-import { classifyContent, CLASSIFY_HEAD_BYTES, isProse } from './content.js';
+import { classifyContent, isProse } from './content.js';
 
 /** Without one of these endings, bytes that aren't UTF-8 may as well be a PDF file or the like. */
 const TEXT_ENDING =
@@ -122,12 +122,10 @@ function versionsOf(files: ThreeWay<Uint8Array>): ThreeWay<Version> | null {
 function areMergeable(path: string, schema: MergeSettings, versions: readonly Version[]): boolean {
   const isUnsure = versions.every(({ encoding }) => encoding === 'legacy');
   if (isUnsure && !isProse(path) && !TEXT_ENDING.test(path)) return false;
-  return versions.every((version) => {
-    const recoded = encodeText(version.text, version);
-    const head = recoded.subarray(0, CLASSIFY_HEAD_BYTES);
-    const kind = classifyContent(path, recoded.byteLength, head, schema.mergeOf(path));
-    return kind === 'text';
-  });
+  const merge = schema.mergeOf(path);
+  return versions.every(
+    (each) => classifyContent(path, encodeText(each.text, each), merge) === 'text',
+  );
 }
 
 function withSideAtClashes({ text, clashes }: TextMergeResult, side: MergeSide): string {
