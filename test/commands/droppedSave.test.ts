@@ -148,6 +148,12 @@ describe('a save that lacks what arrived', () => {
     assert.deepEqual(heldPaths((await lap.run('commit')).result), ['todo.md']);
   });
 
+  it('is no such save if it gives another value to a setting that has arrived', async () => {
+    const [first, second] = [append('Banner /etc/issue.net'), append('Banner "none, by policy 7"')];
+    await saveOver({ 'sshd.conf': versions(SSHD, first, second) });
+    await lap.ok('commit');
+  });
+
   it('is forgotten after wn restore', async () => {
     await saveOver({ 'todo.md': NOTE });
     await lap.run('commit');

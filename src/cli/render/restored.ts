@@ -31,8 +31,9 @@ export function renderDiscarded(
   isWhole: boolean,
 ): void {
   const { isTerminal, path: shown } = out.style;
-  if (revision !== undefined && isWhole)
-    out.line`The files are as at ${revision}. To keep that:  ${wn('commit')}`;
+  const files = isWhole ? 'The files' : 'Except as listed, the files';
+  if (revision !== undefined)
+    out.line`${files} are as at ${revision}. To keep that:  ${wn('commit')}`;
   const all = new Set(back);
   const tops = back.filter((path) => !isBelowAnyFolder(path, all)).map(shown);
   if (revision === undefined && tops.length > 0)

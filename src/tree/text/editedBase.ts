@@ -130,7 +130,7 @@ export function possibleOpenings(
   return earlier.map(({ base, isRecent, isUnread }) => {
     const opened = textOf(base);
     const whole = { opened, current: now, saved };
-    const facts = { isRecent, isUnread, countsAnySize: !isNote };
+    const facts = { isRecent, isUnread, isForPrograms: !isNote };
     return { base, whole, body: { ...bodies, opened: body(opened) }, ...facts };
   });
 }

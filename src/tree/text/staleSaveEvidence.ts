@@ -21,6 +21,8 @@ const TAKEN_BACK_MIN = 16;
 const SHARED_RUN_MIN = 4;
 const SENTENCE_END = /\n|(?<=[.!?…]) +|(?<=[。！？])/;
 const FULL_STOP = /[.!?…。！？]$/;
+/** The first word of each line. */
+const KEY = /^[ \t"'-]*\w[\w.-]*/gm;
 const WORD = /[\p{L}\p{N}]/u;
 
 /** A text as an editor may have opened it, as it was on disk, and as saved. */
@@ -31,8 +33,8 @@ interface ThreeTexts {
 }
 
 export interface StaleSaveCandidate extends Pick<ReplacedVersion, 'isRecent' | 'isUnread'> {
-  /** True if it counts however little the save takes back. */
-  readonly countsAnySize?: boolean;
+  /** True for code, settings and tables. There it counts however little the save takes back. */
+  readonly isForPrograms?: boolean;
   readonly whole: ThreeTexts;
   /** Without the front matter. */
   readonly body: ThreeTexts;
@@ -76,11 +78,12 @@ export function nearestCandidate<T extends StaleSaveCandidate>(
   const compared = candidates.map(comparedPart);
   if (compared.some(({ opened, saved }) => opened === saved)) return undefined;
   let [best, least] = [-1, Infinity];
-  for (const [index, { isRecent, isUnread, countsAnySize }] of candidates.entries()) {
+  for (const [index, { isRecent, isUnread, isForPrograms }] of candidates.entries()) {
     const { opened, current, saved } = compared[index]!;
     if (!lacksChange(opened, current, saved)) continue;
+    if (isForPrograms && editsArrivedKey(compared[index]!)) continue;
     const [ofOpened, ofCurrent] = [editSize(opened, saved), editSize(current, saved)];
-    const takenBackMin = isRecent || countsAnySize ? 1 : TAKEN_BACK_MIN;
+    const takenBackMin = isRecent || isForPrograms ? 1 : TAKEN_BACK_MIN;
     const isShorter = ofCurrent.length - ofOpened.length >= takenBackMin;
     // "Buy bread" in the place of "Buy milk" would pass for a small edit of what arrived.
     const deletesUnread = isUnread && ofCurrent.deleted > ofOpened.deleted;
@@ -146,6 +149,13 @@ export function lackedChanges({ whole }: Pick<StaleSaveCandidate, 'whole'>): Lac
       new Set(sentencesMissingIn(current, saved)),
     ),
   };
+}
+
+/** Whether the save gives another value to a setting or row that only the arrival has brought. */
+function editsArrivedKey({ opened, current, saved }: ThreeTexts): boolean {
+  const keysIn = (text: string): ReadonlySet<string> => new Set(text.match(KEY));
+  const [before, after] = [keysIn(opened), keysIn(saved)];
+  return [...keysIn(current)].some((key) => !before.has(key) && after.has(key));
 }
 
 function holdsArrivedText({ opened, current, saved }: ThreeTexts): boolean {
