@@ -557,7 +557,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     if (to !== undefined) out.line`restored ${firstFew(this.args.path)} into ${to}`;
     for (const path of this.#written) out.line`  ${path}`;
     const isWhole = result.refused.length === 0;
-    if (this.#discarded !== undefined) renderDiscarded(this.#revision, this.#discarded, out, isWhole);
+    if (this.#discarded !== undefined)
+      renderDiscarded(this.#revision, this.#discarded, out, isWhole);
     if (isUncommitted)
       for (const { path, why } of result.refused) out.prose`left out ${path}: ${why}`;
   }

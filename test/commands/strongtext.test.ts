@@ -203,9 +203,9 @@ describe('text in files that the group decides over', function () {
       assert.deepEqual([items[0].lost[0].value, items[0].lost[0].byName], ['w\n', 'lap']);
       assert.deepEqual([items[1].lost[0].value, items[1].lost[0].byName], ['doing', 'lap']);
     }
-    const { exit, failure } = await desk.run('conflicts', 'a.md', '--resolve', 'theirs');
+    const { exit, failure } = await desk.run('conflicts', 'a.md', '--resolve', 'lost');
     assert.deepEqual([exit, failure?.code], [14, 'conflict']);
-    await desk.ok('conflicts', 'a.md', '--resolve', 'theirs', '--strong');
+    await desk.ok('conflicts', 'a.md', '--resolve', 'lost', '--strong');
     await desk.ok('conflicts', 'b.md', '--resolve', 'mine', '--strong');
     await lap.ok('sync');
     for (const machine of [desk, lap]) {

@@ -244,7 +244,10 @@ async function play(office: Office, fail: (office: Office) => Promise<void>): Pr
   const [count, hasOld] = await atAnn();
   // After a drop, the other settings still wait if the strong file does.
   const waits = dropped !== null && !dropped.result.toSend.includes(office.pathOf(ben, 'till'));
-  assert.ok(waits ? count === 1 : !hasOld && Number(count) >= 2, `${String(count)} files have arrived`);
+  assert.ok(
+    waits ? count === 1 : !hasOld && Number(count) >= 2,
+    `${String(count)} files have arrived`,
+  );
   for (const path of dropped?.result.toSend ?? [])
     assert.equal(filesOn(ann)[path], filesOn(ben)[path]);
 }

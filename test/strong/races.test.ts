@@ -99,10 +99,17 @@ describe('a race of strong commits under wn up', function () {
           assert.equal((await loser!.machine.run('commit', '--strong')).exit, 14, about);
 
           const keeps = (round + kind) % 2 === 0;
-          const choice = keeps ? /to keep yours: wn ([^;]*)/ : /to take theirs: wn ([^;]*)/;
+          // If both autosaves have arrived, their conflict refuses the commit before it can lose.
+          const choice = keeps
+            ? /to keep (?:yours|the file’s version): wn ([^;]*)/
+            : /to take (?:theirs|the other): wn ([^;]*)/;
           const [, command = ''] = choice.exec(loser!.failure?.hint ?? '') ?? [];
           await loser!.machine.ok(...command.replaceAll("'", '').split(' '));
-          const again = /then: wn (commit --strong.*)$/.exec(loser!.failure?.hint ?? '')?.[1];
+          const steps = loser!.failure?.hint?.replace(
+            ' run this command again',
+            ': wn commit --strong',
+          );
+          const again = /then: wn (commit --strong.*)$/.exec(steps ?? '')?.[1];
           if (again !== undefined) await loser!.machine.ok(...again.split(' '));
           await world.advance(2_000);
           const after = `${order}, wn ${command}`;

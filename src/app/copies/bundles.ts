@@ -71,7 +71,9 @@ export async function writeBundleFile(
     return { file: to, bytes: await writeStreamAtomically(to, parts) };
   };
   if (remote === null)
-    return writeWholeHistory(context, repository, file, (chunks, to) => write(to, chunks.notStored()));
+    return writeWholeHistory(context, repository, file, (chunks, to) =>
+      write(to, chunks.notStored()),
+    );
   const result = await write(file);
   return (await partlyIfDamaged(repository, result)) ?? partlyIfIncomplete(replica, result);
 }

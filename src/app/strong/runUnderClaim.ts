@@ -228,7 +228,11 @@ class ClaimEnding {
     if (left.length === 0) return;
     const uncommitted = left.map(({ path }) => path);
     const own = new Set([...uncommitted, ...all.filter(this.hasChanged)]);
-    const hint = handInHint(left, isClaimed ? token : null, own.size > PATHS_IN_HINT_MAX && this.before.size === 0 ? [] : [...own]);
+    const hint = handInHint(
+      left,
+      isClaimed ? token : null,
+      own.size > PATHS_IN_HINT_MAX && this.before.size === 0 ? [] : [...own],
+    );
     const outcome = isClaimed ? 'you keep the claim' : 'the next holder won’t see them';
     const message = `the command’s changes to ${firstFew(uncommitted)} aren’t committed, so ${outcome}`;
     // A command that has failed or was stopped keeps its own exit code.

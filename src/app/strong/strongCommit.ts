@@ -64,7 +64,7 @@ import { withMoves, withOldPaths } from './renamedFiles.js';
 import { commitAgainHint, followingMoves, refuseDisputes } from './lostRaces.js';
 import { settleOldBuffers, overruledByForce } from './oldBuffers.js';
 import { watchDecidedLines } from './touchedDecisions.js';
-import { refuseUndecidedTexts } from './undecidedTexts.js';
+import { refuseUndecidedTexts, UndecidedTextError } from './undecidedTexts.js';
 import { warnEvenIfQuiet } from '../workspace/context.js';
 import { forgetReplacedVersions, replacedBasesOfAnyAge } from '../../tree/text/staleSave.js';
 import { mergeBeforeForce, mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
@@ -236,6 +236,9 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       return { ...outcome, ...(strong && { strong: { ...strong, undecided: saves.older } }) };
     } catch (error) {
       if (error instanceof LostSaveError) await refuseTakenSave(this.group, error);
+      // The user's own edit may have lost a race there meanwhile, and that takes other answers.
+      if (error instanceof UndecidedTextError)
+        await refuseDisputes(repository, followingMoves(replica, options)());
       throw error;
     }
   }

@@ -38,6 +38,8 @@ interface BodyWrite {
 
 type Undecided = 'conflict' | 'waiting';
 
+export class UndecidedTextError extends WnError {}
+
 /**
  * Throws `conflict` if the draft would drop a version or a waiting change that an ordinary commit of
  * the same text leaves listed. A restore decides no place, even if it changes one.
@@ -76,7 +78,7 @@ export function refuseUndecidedTexts(
     others.length === 0
       ? ''
       : `, and the conflicts of ${countWithNoun(others.length, 'more file')}`;
-  throw new WnError('conflict', `a strong commit would drop ${what}${more}`, {
+  throw new UndecidedTextError('conflict', `a strong commit would drop ${what}${more}`, {
     safe: 'nothing was committed',
     hint: say`${choices}; then run this command again`,
     details: { reason: 'open_conflicts' },

@@ -10,7 +10,13 @@ import { answerUncommitted, dismissSaves, reverseChoice } from './answerSaves.js
 import { listQuestions, outdatedQuestionError, type QuestionAnswer } from './questions.js';
 
 /** As the commits of a schedule, so that an answer sends nothing else that those hold. */
-const AUTOMATIC = { message: null, unattended: true, automatic: true, save: 'automatic', leavesAll: true } as const;
+const AUTOMATIC = {
+  message: null,
+  unattended: true,
+  automatic: true,
+  save: 'automatic',
+  leavesAll: true,
+} as const;
 
 /** Throws `not_found` if the question is no longer open, and the errors of a commit. */
 export async function answerQuestion(

@@ -27,7 +27,8 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   };
   static override readonly examples = ['wn export git ~/code/notes'];
   static override readonly reports = true;
-  static override readonly result = '{folder, commits, tags?, tagsLeftOut?, lacking?, oldVersionsLeftOut?}';
+  static override readonly result =
+    '{folder, commits, tags?, tagsLeftOut?, lacking?, oldVersionsLeftOut?}';
 
   protected async execute(): Promise<Outcome<GitExportResult>> {
     checkIsFolder(this.args.folder);

@@ -118,7 +118,10 @@ describe('a SQLite database', function () {
       for (const destroy of [(file) => fs.writeFileSync(file, 'oops'), fs.rmSync]) {
         destroy(fileOf(ben));
         const { error } = await ben.json(restore, BUSY);
-        assert.match(JSON.stringify(error), /books.db-\w+ is left from the database that was there/);
+        assert.match(
+          JSON.stringify(error),
+          /books.db-\w+ is left from the database that was there/,
+        );
       }
       fs.renameSync(log, join(folder, 'old log'));
       await ben.json(restore);
