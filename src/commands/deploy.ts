@@ -5,7 +5,6 @@ import { Build } from '../app/deploy/build.js';
 import { tagsText, type DeployOptions, type DeployResult } from '../app/deploy/deployment.js';
 import { releaseBuild } from '../app/deploy/release.js';
 import { finishTagOf } from '../app/deploy/releases.js';
-import { LOCK_FILE } from '../app/deploy/turn.js';
 import { undoBuild } from '../app/deploy/undo.js';
 import { checkTagName } from '../app/history/tagStates.js';
 import { requireRightToTag, runnerOfTicket } from '../app/runner/identity.js';
@@ -16,15 +15,16 @@ import { GuardedCommand } from '../app/workspace/guardedCommand.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ticketFlags } from '../cli/options/ticketFlags.js';
-import { asTyped, wn } from '../core/hints/commandLine.js';
+import { asTyped, corrected, wn } from '../core/hints/commandLine.js';
 import { say, type UserText } from '../core/phrase.js';
 import { loadNativeCalls } from '../node/disk/nativeCalls.js';
 import { letsOnlyGroupRead } from '../node/workDir/fileModes.js';
-import { isBuildName } from '../tree/follow/moveRecord.js';
+import { isBuildName, LOCK_FILE } from '../tree/follow/moveRecord.js';
 import { matchesPathFilter } from '../tree/paths/names.js';
 import { readCopyUmask } from '../tree/snapshot/copyUmask.js';
 
-const RELEASE_FLAGS = ['to', 'build', 'test', 'secret'];
+const RELEASE_FLAGS = ['to', 'build', 'test', 'secret', 'with', 'yes'];
+const WITH_PATHS_MAX = 100;
 
 type Work = (
   context: Context,
@@ -38,17 +38,20 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
   static override readonly description =
     'Use this command to release a build, wn release to give up a claim, and wn strong release ' +
     'to let ordinary commits change a strong file again.\n\n' +
-    'wn makes a folder of the workspace equal to your build, and commits it. Then it moves each tag to ' +
+    'wn makes a folder of the workspace equal to your build, and commits it. The release is the last good one, with only ' +
+    'that folder and the paths of --with replaced. wn names the changes that it leaves out. Then it moves each tag to ' +
     'that state, waits for the servers that follow the tag, and runs your test. The last tag is production.\n\n' +
+    'With --with and no folder, wn releases a hot fix. With --build alone, it promotes a build that has passed on another tag. ' +
+    'A name that has passed refuses other files.\n\n' +
     'If a server or the test fails, or a server keeps an edited file of the build, wn moves the tags back to the last good release, and exits with 3. ' +
     'It does the same if time runs out, and exits with 4, or if the job is cancelled, and exits with 130. ' +
     'If a tag can’t go back, wn exits with 13, and prints the command to run later.\n\n' +
     'Git’s ignore rules and the limits for new files don’t apply. wn refuses an empty build, a secret, a link ' +
     'that leads out of the build, and a file that a .wnignore names. It exits with 4 if a tag has no server. ' +
-    'It exits with 14 for open conflicts or uncommitted changes, if somebody else moves a tag meanwhile, ' +
-    'and if production has a build with a higher number in that folder. wn compares only names that are whole numbers.\n\n' +
-    'With --undo, wn moves the tags back to the release before that build. It reads the workspace’s history, ' +
-    'so it works on any machine, and you can repeat it. If production has a later release, wn changes nothing, ' +
+    'It exits with 14 for conflicts or uncommitted changes in the released paths, if somebody else moves a tag meanwhile, ' +
+    'and if production has a build with a higher number in that folder. wn compares names such as 42 and v1.10.0.\n\n' +
+    'With --undo, wn takes back that build’s paths. It reads the workspace’s history, ' +
+    'so it works on any machine, and you can repeat it. If a later release has changed those paths, wn changes nothing, ' +
     'and exits with 14.\n\n' +
     'One job deploys at a time: wn claims deploy.md, and waits up to ten minutes for that. The consensus group decides each move, ' +
     'so from then on wn tag, too, must reach that group to move these tags.';
@@ -64,6 +67,11 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
     build: Flags.string({
       helpValue: 'NAME',
       description: 'The build’s name, such as its number.',
+    }),
+    with: Flags.string({
+      multiple: true,
+      helpValue: 'PATH',
+      description: `Also release this file or folder, as the workspace has it. The path begins where that of --to does. Up to ${WITH_PATHS_MAX} times.`,
     }),
     undo: Flags.string({
       helpValue: 'NAME',
@@ -92,18 +100,24 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
       description:
         'Don’t wait for servers that have been silent for this long. Choose more than their interval, and at least 1m.',
     }),
+    yes: Flags.boolean({
+      char: 'y',
+      description: 'With --wait 0: confirm that no server has wn 0.9.0 or earlier.',
+    }),
     timeout: timeoutFlag,
     ...ticketFlags,
   };
   static override readonly examples = [
     'wn deploy dist --to site --build 42',
     'wn deploy dist --to site --build "$BUILD" --tag canary --tag live --test ./smoke.sh --ticket env:WN_TICKET',
+    'wn deploy --build 42 --tag live',
+    'wn deploy --with conf/auth.conf --build fix-1',
     'wn deploy --undo 42 --tag canary --tag live --ticket env:WN_TICKET',
   ];
   static override readonly reports = true;
   static override readonly hasFinalResult = true;
   static override readonly result =
-    '{build, tags: [{name, state, build, delivered, servers?: as in wn tag --show}], otherChanges: [path]}; also after a failed release';
+    '{build, tags: [{name, state, build, unfinished?, delivered, servers?: as in wn tag --show}], otherChanges: [path], unreleased?: {changed, deleted, added: [{folder, files}]}, passedWith?: the same}; also after a failed release';
 
   protected async execute(): Promise<DeployResult> {
     const { dir } = this.args;
@@ -114,7 +128,17 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
       checkBuildName(undo);
       return this.inCopy(tags, (context, copy, options) => undoBuild(context, copy, undo, options));
     }
-    if (dir === undefined || to === undefined || name === undefined) {
+    if (
+      dir === undefined &&
+      to === undefined &&
+      name === undefined &&
+      this.flags.with !== undefined
+    )
+      throw usageError(
+        'a hot fix needs a name, by which you can take it back',
+        say`such as: ${corrected('deploy', { flags: { build: 'fix-1' } })}`,
+      );
+    if ((dir === undefined) !== (to === undefined) || name === undefined) {
       const line = wn('deploy', [asTyped(dir ?? 'DIR')], {
         to: to ?? 'FOLDER',
         build: name ?? 'NAME',
@@ -125,7 +149,13 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
       );
     }
     checkBuildName(name);
-    const order = { name, build: await this.readBuild(dir, to), startTest: this.testStarter() };
+    const order = {
+      name,
+      with: await this.otherPaths(),
+      build: dir === undefined ? null : await this.readBuild(dir, to!),
+      startTest: this.testStarter(),
+      areServersNew: this.flags.yes,
+    };
     return this.inCopy(tags, (context, copy, options) =>
       releaseBuild(context, copy, order, options),
     );
@@ -139,6 +169,15 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
     if (twice !== undefined)
       throw usageError(`the tag ${twice} is given twice`, 'give each tag once');
     return tags;
+  }
+
+  private async otherPaths(): Promise<readonly string[]> {
+    const { with: typed = [], ticket } = this.flags;
+    if (typed.includes('')) throw usageError('--with is empty', 'is a variable not set?');
+    if (typed.length > WITH_PATHS_MAX)
+      throw usageError(`--with is given more than ${WITH_PATHS_MAX} times`, 'name their folders');
+    const repository = ticket === undefined ? await this.repository() : null;
+    return [...new Set(typed.map((path) => repository?.path(path) ?? pathFromTop(path)))];
   }
 
   private async readBuild(dir: string, to: string): Promise<Build> {

@@ -38,6 +38,7 @@ import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { renderServers, renderTagDetails, renderTagMoves } from '../cli/render/tag.js';
+import { shippedText } from '../app/deploy/movesByHand.js';
 
 type TagCommandResult = TagListing | ForgetResult | (MovedTag & Partial<Rollout>);
 
@@ -63,6 +64,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'files as they are, give @ as the revision.\n\n' +
     'With --force, wn moves a tag. To roll back, name the state by its id, which --show lists. ' +
     'NAME@{1} is the tag’s previous place, so a second move to it takes the first one back.\n\n' +
+    'If wn deploy has made the tag’s state, a move to a new state names the files that it ships, and a terminal asks.\n\n' +
     'Before a move to the place of a tag, wn pulls from the remotes, and names those that don’t answer.\n\n' +
     'If two devices move a tag at once, the later move wins, and wn status names the other. With ' +
     '--strong, the consensus group accepts only the first. All later moves of that tag then go ' +
@@ -129,7 +131,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'wn tag --force live staging --ticket env:WN_TICKET --wait 5m',
   ];
   static override readonly result =
-    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [as in wn status], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item; --show and --wait add {servers: [{device, deviceName, place?, status: delivered|failed|waiting|silent, outcome, differs?, serves, heardAgoMs, endedAgoMs?, successor?}], unreported, rollback, rolledBackTo?}; --forget gives {name, forgotten, sentTo, unsent}';
+    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, shipped?, leftOut?: [as in wn status], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, unreleased?: as in wn deploy, moves: [{…, unfinished?}]} to such an item; --show and --wait add {servers: [{device, deviceName, place?, status: delivered|failed|waiting|silent, outcome, differs?, needsUpdate?, serves, heardAgoMs, endedAgoMs?, successor?}], unreported, rollback, rolledBackTo?}; --forget gives {name, forgotten, sentTo, unsent}';
 
   /** True after a move that reaches no server before the next sync. */
   private isUnsent = false;
@@ -237,6 +239,8 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     return withTicket(this.context, this.flags, [], async ({ runner, access, token }) => {
       requireRightToTag(runner, order.strong);
       const moved = await access.moveTag({ ...order, token });
+      if (moved.shipped !== undefined)
+        await warnEvenIfQuiet(this.context, shippedText(order.name, moved.shipped));
       return this.afterMove(moved, (wait) => access.waitForServers(wait));
     }).catch((error: unknown) => {
       if (hasCode(error, 'conflict') && isForOpenConflicts(error, order)) {

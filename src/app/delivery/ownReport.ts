@@ -176,6 +176,7 @@ function nextReport(repository: Repository, facts: Facts, last: ServerReport | n
     serial: Math.max(Math.floor(ports.clock.wallMs()), (last?.serial ?? -1) + 1),
     serves: facts.serves === undefined ? (before?.serves ?? null) : facts.serves,
     ...(facts.differs === true && { differs: true }),
+    readsParts: true,
   };
 }
 

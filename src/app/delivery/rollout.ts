@@ -6,7 +6,7 @@ import { compareStrings, groupBy } from '../../core/collections.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { movesOfTag, placesOfTag, type TagMove } from '../../repo/tags/api.js';
+import { hasParts, movesOfTag, placesOfTag, type TagMove } from '../../repo/tags/api.js';
 import {
   isFailure,
   serverKey,
@@ -39,6 +39,8 @@ export interface ServerResult extends DeviceIdAndName {
   readonly outcome: DeliveryOutcome | null;
   /** Present if it has taken the move, but a file of the release was changed there. */
   readonly differs?: true;
+  /** Present if its version of wn can't show this move, which is a release of some paths. */
+  readonly needsUpdate?: true;
   /** The id of the state in its folder, or behind its link. Null if that isn't known. */
   readonly serves: string | null;
   /** Null if no report of it has come here. */
@@ -119,12 +121,17 @@ export function serversOfTag(
   });
 }
 
+export function isTooOldForParts(held: HeldReport | undefined): boolean {
+  return held !== undefined && held.report.readsParts !== true;
+}
+
 export function hasRelease({ status, differs }: ServerResult): boolean {
   return status === 'delivered' && differs !== true;
 }
 
 /** What a server says about a move. Null if it hasn't answered. */
-export function answerText({ outcome, differs }: ServerResult): string | null {
+export function answerText({ outcome, differs, needsUpdate }: ServerResult): string | null {
+  if (needsUpdate) return 'its wn is too old for this release';
   return differs ? 'files were changed there' : outcome && OUTCOME_TEXTS[outcome];
 }
 
@@ -140,6 +147,7 @@ export function rolloutOf(
   const [newest] = movesOfTag(replica, name);
   const current = newest === undefined ? null : showId(commitOfMove(replica, newest));
   const commit = asked ?? current;
+  const isInParts = newest?.state != null && hasParts(newest.state);
   const nowMs = replica.ports.clock.monotonicMs();
   const wallMs = replica.ports.clock.wallMs();
   const all = serversOfTag(replica, reports, name);
@@ -168,6 +176,7 @@ export function rolloutOf(
       status,
       outcome,
       ...(differs && { differs }),
+      ...(isInParts && isTooOldForParts(held) && { needsUpdate: true }),
       serves,
       heardAgoMs,
       ...(endedAgoMs !== null && { endedAgoMs }),

@@ -8,6 +8,7 @@ import type { FileStat, WorkDir } from '../../core/ports.js';
 import type { Value } from '../../crdt/value.js';
 import { pathInside, realPathOrNull, resolveTyped } from '../../node/disk/nativePaths.js';
 import { encodeBlobRef } from '../../repo/blobs/api.js';
+import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   storeExactContent,
@@ -92,14 +93,14 @@ export class Build {
     this.refuseSecrets(secrets);
   }
 
-  /** Servers obey the `.wnignore` files of the workspace, and those of the build. Throws `invalid`. */
-  refuseIgnored(replica: Replica): void {
+  /** Servers obey the `.wnignore` files of the release, and those of the build. Throws `invalid`. */
+  refuseIgnored(release: FoldedState): void {
     const { folder } = this.source;
     const readRules = (path: string): string | undefined => {
       if (matchesPathFilter(path, [folder]))
         return this.files.has(path) ? fromUtf8(this.disk.read(this.inBuild(path))!) : undefined;
-      const entry = replica.view.entry(path);
-      const shown = entry && renderNode(replica, entry.node, path);
+      const entry = release.view.entry(path);
+      const shown = entry && renderNode(release, entry.node, path);
       const bytes = shown?.type === 'file' ? shown.read() : null;
       return bytes === null ? undefined : fromUtf8(bytes);
     };
@@ -111,7 +112,7 @@ export class Build {
     const names = firstFew(ignored, PATHS_NAMED_MAX);
     throw new WnError('invalid', `servers wouldn’t write what a .wnignore names: ${names}`, {
       safe: 'nothing was changed',
-      hint: 'take those files out of the build, or their rule out of .wnignore',
+      hint: 'take those files out of the build; or take their rule out of .wnignore, commit that, and name that file with --with',
     });
   }
 

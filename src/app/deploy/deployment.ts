@@ -5,8 +5,8 @@ import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import { groupBy } from '../../core/collections.js';
-import { stateAtMomentSync } from '../../repo/past/api.js';
-import { momentOfState, type TagMove, type TagState } from '../../repo/tags/api.js';
+import type { Replica } from '../../repo/replica.js';
+import { hasParts, type TagMove, type TagState } from '../../repo/tags/api.js';
 import {
   commitExactFiles,
   differingPaths,
@@ -14,7 +14,13 @@ import {
   isSameFile,
   type ExactFiles,
 } from '../../tree/commit/exactFiles.js';
-import { messageWithRecord, type MoveRecord } from '../../tree/follow/moveRecord.js';
+import {
+  foldersOfRelease,
+  LOCK_FILE,
+  messageWithRecord,
+  type MoveRecord,
+} from '../../tree/follow/moveRecord.js';
+import { changesFile, type PathChange } from '../../tree/history/changedPaths.js';
 import { isBelowAnyFolder, matchesPathFilter, parentPath } from '../../tree/paths/names.js';
 import { answerText, hasRelease, type ServerResult } from '../delivery/rollout.js';
 import { labelsAmong } from '../delivery/serverLabels.js';
@@ -38,7 +44,9 @@ import {
   type BuildMove,
   type GoodRelease,
 } from './releases.js';
-import { LOCK_FILE, DeployTurn } from './turn.js';
+import { openState } from './mix.js';
+import { DeployTurn } from './turn.js';
+import type { FileDifferences } from './unreleased.js';
 
 export const PATHS_NAMED_MAX = 10;
 /** A move whose outcome was unknown can still arrive, and so beat the first try to go back. */
@@ -61,6 +69,8 @@ export interface DeployedTag {
   readonly state: string | null;
   /** Null if somebody has tagged that state by hand. */
   readonly build: string | null;
+  /** Present if that build hasn't passed. */
+  readonly unfinished?: true;
   /** True only if a wait has shown that the servers have that state. */
   readonly delivered: boolean;
   /** Absent unless wn has waited for that state. */
@@ -72,6 +82,10 @@ export interface DeployResult {
   readonly tags: readonly DeployedTag[];
   /** The files outside of the build's folder that differ between the two states. */
   readonly otherChanges: readonly string[];
+  /** The committed changes that a release has left out. */
+  readonly unreleased?: FileDifferences;
+  /** For a promotion: what was different outside of its paths when the build passed. */
+  readonly passedWith?: FileDifferences;
 }
 
 /** A build that is to leave the workspace's folder again. */
@@ -88,7 +102,9 @@ export interface ShippedFolder {
 export class Deployment {
   readonly releases: Releases;
   readonly run: string;
+  readonly replica: Replica;
   otherChanges: readonly string[] = [];
+  leftOut: Pick<DeployResult, 'unreleased' | 'passedWith'> = {};
   /** The tags of this run's moves, also of those whose outcome is unknown. */
   readonly moved = new Set<string>();
   /** Where each tag was when this run got its turn, so that another person's move shows. */
@@ -101,6 +117,7 @@ export class Deployment {
     readonly options: DeployOptions,
   ) {
     const { replica } = group.repository;
+    this.replica = replica;
     this.releases = new Releases(replica, options.tags.at(-1)!);
     this.run = toHex(replica.ports.rng.bytes(8));
     const tags = new Set([...options.tags, ...this.releases.tagsInUse()]);
@@ -166,11 +183,18 @@ export class Deployment {
     }
   }
 
-  /** Moves a tag back to a good release. Throws as `move` does. */
-  async returnTag(tag: string, to: GoodRelease, why: string): Promise<void> {
+  /** Moves a tag back to a good release. `undoes` is the build of an undo. Throws as `move` does. */
+  async returnTag(tag: string, to: GoodRelease, why: string, undoes?: string): Promise<void> {
     const { run, options } = this;
     const { build, origin, move } = to;
-    const record = { step: 'return', run, tags: options.tags, build, origin } as const;
+    const record = {
+      step: 'return',
+      run,
+      tags: options.tags,
+      build,
+      origin,
+      ...(undoes && { undoes }),
+    } as const;
     const label = labelOfRelease(to);
     for (let tries = 1; ; tries++) {
       try {
@@ -184,30 +208,34 @@ export class Deployment {
   }
 
   /** The tags that a killed job has left at its build. */
-  leftovers(): ReadonlyMap<string, ShippedFolder> {
+  leftovers(): ReadonlyMap<string, BuildMove> {
     return new Map(
       this.allTags.flatMap((tag) => {
         const left = this.releases.leftover(tag);
-        return left === null ? [] : [[tag, this.shippedFolder(left)]];
+        return left === null ? [] : [[tag, left]];
       }),
     );
   }
 
-  /** The newest release, unless it is good. Its job may have died before its files were back. */
-  newestIfFailed(): ShippedFolder | null {
+  /** The folders of the newest release, unless it is good. Its job may have died before they were back. */
+  newestIfFailed(): readonly ShippedFolder[] {
     const { releases } = this;
     const [newest] = this.allTags
       .flatMap((tag) => releases.buildsAt(tag).next().value ?? [])
       .sort((a, b) => (a.move.hlc < b.move.hlc ? 1 : -1));
-    if (newest === undefined || releases.isGood(newest)) return null;
-    return this.shippedFolder(newest);
+    return newest === undefined || releases.isGood(newest) ? [] : this.shippedFolders(newest);
   }
 
-  shippedFolder(shipped: BuildMove): ShippedFolder {
-    const { build, folder } = shipped.record;
-    const files = (): ExactFiles | null =>
-      this.releases.isReplaced(shipped) ? null : this.filesOf(shipped.move.state, folder);
-    return { build, folder, files };
+  shippedFolders({ move, record }: BuildMove): readonly ShippedFolder[] {
+    const { build } = record;
+    return foldersOfRelease(record).map((folder) => ({
+      build,
+      folder,
+      files: () =>
+        this.releases.isReplaced({ move, record }, folder)
+          ? null
+          : this.filesOf(move.state, folder),
+    }));
   }
 
   /**
@@ -262,26 +290,23 @@ export class Deployment {
       await this.warn(say`warning: in this copy, ${unwrittenText(skipped)}`);
   }
 
-  filesOf(state: TagState, folder = ''): ExactFiles {
-    const { replica } = this.group.repository;
-    const moment = momentOfState(replica, state, this.releases.production);
-    return exactFilesOf(stateAtMomentSync(replica, moment), folder);
+  filesOf(state: TagState, folder: string): ExactFiles {
+    return exactFilesOf(openState(this.replica, state), folder);
   }
 
-  /** A tag covers the whole workspace, so a move also changes these files on the servers. */
+  /** Names what a move changes on the servers beside a build's folders. */
   async nameOtherChanges(
-    from: ExactFiles,
-    to: ExactFiles,
-    folder: string,
+    changes: readonly PathChange[],
+    folders: readonly string[],
     what: string,
   ): Promise<void> {
-    const isFile = (path: string): boolean => (to.get(path) ?? from.get(path))?.type !== 'folder';
-    this.otherChanges = differingPaths(from, to).filter(
-      (path) => isFile(path) && path !== LOCK_FILE && !matchesPathFilter(path, [folder]),
-    );
+    this.otherChanges = changes
+      .filter(changesFile)
+      .map(({ path }) => path)
+      .filter((path) => path !== LOCK_FILE && !matchesPathFilter(path, folders));
     if (this.otherChanges.length === 0) return;
-    const names = firstFew(this.otherChanges, PATHS_NAMED_MAX);
-    await this.warn(`${what} outside of ${folder}: ${names}`);
+    const where = folders.length === 0 ? '' : ` outside of ${namesInProse(folders)}`;
+    await this.warn(`${what}${where}: ${firstFew(this.otherChanges, PATHS_NAMED_MAX)}`);
   }
 
   /**
@@ -305,7 +330,13 @@ export class Deployment {
     if (changed.length > 0) return changedFilesError(changed.map(labelsAmong(servers)));
     const isLate = ending.exit === EXIT.conditionNotMet && this.options.maxLagMs === null;
     const hint = 'to do without servers that are switched off, add --max-lag 10m';
-    return new WnError(ending.code, ending.message!, isLate ? { hint } : {});
+    const state = this.releases.newestMove(tag)?.state;
+    const mayBeOld =
+      state && hasParts(state) && servers.some(({ heardAgoMs }) => heardAgoMs === null);
+    const cause = mayBeOld
+      ? '; a server that has never reported may have a wn that is too old for this release'
+      : '';
+    return new WnError(ending.code, say`${ending.message!}${cause}`, isLate ? { hint } : {});
   }
 
   /** Waits for each tag, and returns the first failure. A signal ends the waits. */
@@ -332,11 +363,12 @@ export class Deployment {
         name,
         state,
         build: this.releases.recordOf(move)?.build ?? null,
+        ...(move && this.releases.isUnfinished(move) && { unfinished: true }),
         delivered: false,
         ...waited,
       };
     });
-    return { build, tags, otherChanges: this.otherChanges };
+    return { build, tags, otherChanges: this.otherChanges, ...this.leftOut };
   }
 
   /** The command's error. Its hint says what each tag names now. */
@@ -422,8 +454,10 @@ function serverLines(servers: readonly ServerResult[]): readonly string[] {
 
 /** Such as `canary and live name build 41, and the servers have it`. Omits the servers of tags outside `moved`. */
 export function tagsText({ tags }: DeployResult, moved?: ReadonlySet<string>): string {
-  const stateText = ({ state, build }: DeployedTag): string =>
-    state === null ? 'nothing' : releaseLabel(build, state);
+  const stateText = ({ state, build, unfinished }: DeployedTag): string =>
+    state === null
+      ? 'nothing'
+      : releaseLabel(build, state) + (unfinished ? ', which hasn’t passed' : '');
   const serversText = ({ name, servers, delivered }: DeployedTag): string => {
     if (servers === undefined)
       return moved?.has(name) === false ? '' : ', and wn hasn’t waited for the servers';

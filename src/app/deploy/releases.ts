@@ -3,6 +3,7 @@
  * named it would change the state's id, and a job's disk is gone when a later job needs the answer.
  */
 import { getOrInsert } from '../../core/collections.js';
+import type { Hlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import { shortStateId } from '../../core/text/tagName.js';
 import type { Replica } from '../../repo/replica.js';
@@ -12,17 +13,38 @@ import {
   movesOfTag,
   type TagMove,
   type TagPlace,
+  type TagState,
 } from '../../repo/tags/api.js';
-import { recordOfMove, type MoveRecord, type ReleaseRecord } from '../../tree/follow/moveRecord.js';
+import {
+  foldersOfRelease,
+  recordOfMove,
+  type MoveRecord,
+  type ReleaseRecord,
+} from '../../tree/follow/moveRecord.js';
 import { commitOfMove } from '../delivery/rollout.js';
 
 /** A state that production has named without a failure. */
 export interface GoodRelease {
   readonly move: TagPlace;
   readonly build: string | null;
-  /** The folder of that build. Null for a state that somebody has tagged by hand. */
-  readonly folder: string | null;
+  /** The commit, the time and the record of the move that first made this state good. */
   readonly origin: string;
+  readonly madeAt: Hlc;
+  /** Null for a state that somebody has tagged by hand. */
+  readonly record: ReleaseRecord | null;
+}
+
+/** A good release that no undo has taken back. */
+export interface ReleaseInForce extends GoodRelease {
+  /** What production had before. */
+  readonly previous: GoodRelease | null;
+}
+
+/** One tag's move by `wn deploy --undo`. */
+export interface UndoMove {
+  readonly build: string;
+  readonly from: TagState;
+  readonly to: TagState;
 }
 
 export interface BuildMove {
@@ -88,9 +110,13 @@ export class Releases {
           origin = record.origin;
           continue;
         }
-        const folder = record?.step === 'release' ? record.folder : null;
+        const made = {
+          origin: commit,
+          madeAt: move.hlc,
+          record: record?.step === 'release' ? record : null,
+        };
         if (back !== null || !isUnfinished(move, record))
-          yield { move: back ?? move, build: record?.build ?? null, folder, origin: commit };
+          yield { move: back ?? move, build: record?.build ?? null, ...made };
         back = origin = null;
       }
       if (back === null) return;
@@ -98,27 +124,77 @@ export class Releases {
       tag = this.recordOf(back)!.tags.at(-1)!;
     }
     if (back !== null && origin !== null)
-      yield { move: back, build: this.recordOf(back)!.build, folder: null, origin };
+      yield {
+        move: back,
+        build: this.recordOf(back)!.build,
+        origin,
+        madeAt: back.hlc,
+        record: null,
+      };
+  }
+
+  /** Like `good`, without the undos of earlier builds, and without the builds that those took back. */
+  *inForce(): Generator<ReleaseInForce> {
+    const undone = new Set<string | null>();
+    const all = this.good();
+    for (let next = all.next(); next.done !== true;) {
+      const release = next.value;
+      next = all.next();
+      const { record, build } = release;
+      if (record?.undoes !== undefined) undone.add(record.undoes);
+      else if (!undone.has(build)) yield { ...release, previous: next.done ? null : next.value };
+    }
   }
 
   /** The last good release of this folder. Null if there is none, or after a move by hand. */
   lastGoodIn(folder: string): GoodRelease | null {
-    for (const release of this.good()) {
-      if (release.build === null) break;
-      if (release.folder === folder) return release;
+    for (const release of this.inForce()) {
+      if (release.record === null) break;
+      if (foldersOfRelease(release.record).includes(folder)) return release;
     }
     return null;
   }
 
-  hasLaterBuild({ move, record }: BuildMove): boolean {
-    const last = this.lastGoodIn(record.folder);
-    const isRelease = this.recordOf(last?.move)?.step === 'release';
-    return last !== null && isRelease && last.build !== record.build && last.move.hlc > move.hlc;
+  hasLaterBuild({ move, record }: BuildMove, folder: string): boolean {
+    const last = this.lastGoodIn(folder);
+    return last !== null && last.build !== record.build && last.madeAt > move.hlc;
   }
 
   /** True if any tag has a later build in that folder, such as a canary that waits for an approval. */
-  isReplaced(build: BuildMove): boolean {
-    return listTags(this.replica).some(({ name }) => this.of(name).hasLaterBuild(build));
+  isReplaced(build: BuildMove, folder: string): boolean {
+    return listTags(this.replica).some(({ name }) => this.of(name).hasLaterBuild(build, folder));
+  }
+
+  /** The releases under this name that have finished on any production, newest first. */
+  passed(build: string): readonly BuildMove[] {
+    const isUnfinished = unfinishedTest(this.replica);
+    return this.productions()
+      .flatMap((releases) => [...releases.buildsAt(releases.production)])
+      .filter(({ move, record }) => record.build === build && !isUnfinished(move, record))
+      .sort((a, b) => (a.move.hlc < b.move.hlc ? 1 : -1));
+  }
+
+  /** The releases to each tag that a job has named last. */
+  productions(): readonly Releases[] {
+    const start = finishTagOf('');
+    return listTags(this.replica).flatMap(({ name }) =>
+      name.startsWith(start) ? this.of(name.slice(start.length)) : [],
+    );
+  }
+
+  *undos(): Generator<UndoMove> {
+    for (const { production } of this.productions()) {
+      let later: Omit<UndoMove, 'from'> | null = null;
+      for (const move of movesOfTag(this.replica, production)) {
+        if (later !== null && move.state !== null) yield { ...later, from: move.state };
+        const build = this.recordOf(move)?.undoes;
+        later = build === undefined || move.state === null ? null : { build, to: move.state };
+      }
+    }
+  }
+
+  isUnfinished(move: TagMove): boolean {
+    return unfinishedTest(this.replica)(move, this.recordOf(move));
   }
 
   lastGood(): GoodRelease | null {
@@ -128,7 +204,7 @@ export class Releases {
 
   /** Whether a release has finished, and no later move has taken it back. */
   isGood({ move, record }: BuildMove): boolean {
-    for (const { move: good, build } of this.good()) {
+    for (const { move: good, build } of this.inForce()) {
       if (build === record.build && good.state.id === move.state.id) return true;
       if (good.hlc < move.hlc) break;
     }
@@ -139,8 +215,9 @@ export class Releases {
    * Where an undo of the build goes if production has it. Repeats of the build don't count. Nor does a
    * build that was taken back from a later stage: the last tag of its job, or `lastStage`.
    */
-  lastGoodExcept(build: string, lastStage = this.production): GoodRelease | null {
+  lastGoodExcept(build: string, lastStage = this.production, beforeAt?: Hlc): GoodRelease | null {
     for (const release of this.good()) {
+      if (beforeAt !== undefined && release.madeAt >= beforeAt) continue;
       const stages = [lastStage, ...(this.recordOf(release.move)?.tags.slice(-1) ?? [])];
       const isTakenBack = (tag: string): boolean =>
         tag !== this.production && this.of(tag).hasTakenBack(release);
@@ -149,9 +226,10 @@ export class Releases {
     return null;
   }
 
-  private hasTakenBack({ build, folder }: GoodRelease): boolean {
+  private hasTakenBack({ build, record }: GoodRelease): boolean {
     for (const each of this.buildsAt(this.production))
-      if (each.record.build === build && each.record.folder === folder) return !this.isGood(each);
+      if (each.record.build === build && each.record.folder === record?.folder)
+        return !this.isGood(each);
     return false;
   }
 
@@ -189,12 +267,15 @@ export class Releases {
 }
 
 /** Reads each finish once, however many releases it is asked about. Valid until a tag moves. */
-function unfinishedTest(replica: Replica): (move: TagMove, record: MoveRecord | null) => boolean {
+export function unfinishedTest(
+  replica: Replica,
+): (move: TagMove, record: MoveRecord | null) => boolean {
   const finishedRuns = new Set<string | undefined>();
   const unread = new Map<string, Iterator<TagMove, unknown>>();
   const oldestRead = new Map<string, bigint>();
   return (move, record) => {
-    if (record?.step !== 'release') return false;
+    // No test can fail an undo, so it needs no finish.
+    if (record?.step !== 'release' || record.undoes !== undefined) return false;
     // The tag may be a stage of another production.
     const tag = finishTagOf(record.tags.at(-1)!);
     const finishes = getOrInsert(unread, tag, () => movesOfTag(replica, tag));

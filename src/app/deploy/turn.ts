@@ -10,11 +10,13 @@ import { claimTask } from '../claims/wait.js';
 import { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { StrongCommitter } from '../strong/strongCommit.js';
-import { notice, type Context } from '../workspace/context.js';
+import { notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { withRepositoryAt } from '../workspace/repository.js';
+import { LOCK_FILE } from '../../tree/follow/moveRecord.js';
+import { deviceLabel } from '../results/authorship.js';
+import { showDuration } from '../schedule/plan.js';
 
-export const LOCK_FILE = 'deploy.md';
 const LOCK_TEXT = 'Whoever has the claim on this file may deploy.';
 /** The next job waits this long after a kill. */
 const LEASE_MS = 2 * 60_000;
@@ -69,8 +71,14 @@ export class DeployTurn {
       return new DeployTurn(group, given, timeoutMs);
     await makeLockFile(group, timeoutMs);
     const lock = replica.view.entry(LOCK_FILE);
-    if (lock !== null && claimOn(replica, lock.node) !== null)
-      await notice(context, `waiting for the claim on ${LOCK_FILE}`);
+    const claim = lock && claimOn(replica, lock.node);
+    if (claim !== null) {
+      const [holder, lease] = [deviceLabel(replica, claim.owner), showDuration(claim.leaseMs)];
+      await warnEvenIfQuiet(
+        context,
+        `waiting for the claim of ${holder} on ${LOCK_FILE}; if that job was killed, its claim ends within ${lease}`,
+      );
+    }
     const terms = { leaseMs: LEASE_MS, timeoutMs };
     const options = { ...terms, waitMs: TURN_WAIT_MS, warn: notice.bind(null, context) };
     const held = await claimTask(group, { path: LOCK_FILE }, options);

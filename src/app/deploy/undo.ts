@@ -3,15 +3,23 @@ import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
-import { isTagPlace } from '../../repo/tags/api.js';
-import { differingPaths, isSameFile } from '../../tree/commit/exactFiles.js';
-import { isBelowAnyFolder } from '../../tree/paths/names.js';
+import { keyOfPath } from '../../repo/past/api.js';
+import type { TagState } from '../../repo/tags/api.js';
+import {
+  BUILD_NAME_CHARS_MAX,
+  foldersOfRelease,
+  keysOfRelease,
+  NO_FOLDER,
+} from '../../tree/follow/moveRecord.js';
+import { changedPaths, changesFile } from '../../tree/history/changedPaths.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import { capForTags } from '../history/moveTag.js';
 import { deviceLabel } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { Deployment, type DeployOptions, type DeployResult } from './deployment.js';
-import { labelOfRelease, type BuildMove, type GoodRelease } from './releases.js';
+import { mixStates, openState, withId } from './mix.js';
+import { labelOfRelease, type BuildMove, type GoodRelease, type Releases } from './releases.js';
 
 const BUILDS_LISTED_MAX = 5;
 
@@ -25,38 +33,49 @@ export function undoBuild(
   capForTags(repository.replica, true);
   return Deployment.inTurn(context, repository, options, async (deployment) => {
     const { releases } = deployment;
-    const { undone, target, returns } = planUndo(deployment, name);
+    const { undone, steps } = planUndo(deployment, name);
+    const { before, keys } = undone;
     const leftovers = deployment.leftovers();
+    const [first] = steps;
+    const left = first && releases.newestMove(first[0])?.state;
     try {
-      for (const [tag, to] of returns)
-        await deployment.returnTag(tag, to, `build ${name} is undone`);
+      for (const [tag, step] of steps) {
+        if ('id' in step) await releaseUndo(deployment, tag, step, name, keys);
+        else await deployment.returnTag(tag, step, `build ${name} is undone`, name);
+      }
     } catch (error) {
       throw deployment.stuck(rethrowIfBug(error), name);
     }
     if (deployment.moved.size === 0)
       await deployment.report(`no tag names build ${name} any more, so none has to move`);
-    const { move, record } = undone;
-    const folders = foldersOf(deployment, undone).map((each) => deployment.shippedFolder(each));
+    const folders = undone.moves.flatMap((each) => deployment.shippedFolders(each));
+    const paths = folders.map(({ folder }) => folder);
     const failure = await (async () => {
-      for (const shipped of [...leftovers.values(), ...folders])
-        await deployment.returnFolder(shipped, target);
-      if (deployment.moved.size === 0) return;
-      const [from, to] = [move, target.move].map(({ state }) => deployment.filesOf(state));
-      if (![...to!.keys()].some((path) => isBelowAnyFolder(path, new Set([record.folder]))))
+      const good = releases.lastGood() ?? before;
+      for (const each of leftovers.values())
+        for (const shipped of deployment.shippedFolders(each))
+          await deployment.returnFolder(shipped, good);
+      for (const shipped of folders) await deployment.returnFolder(shipped, before);
+      if (first === undefined || !left) return;
+      const { replica } = deployment;
+      const now = openState(replica, 'id' in first[1] ? first[1] : first[1].move.state);
+      for (const folder of paths.filter((each) => !now.view.children(each)?.length))
         await deployment.warn(
-          `warning: ${labelOfRelease(target)} has no files in ${record.folder}, so the servers now have none`,
+          `warning: ${labelOfRelease(before)} has no files in ${folder}, so the servers now have none`,
         );
-      await deployment.nameOtherChanges(from!, to!, record.folder, 'the servers also lose changes');
+      const lost = changedPaths(openState(replica, left), now);
+      await deployment.nameOtherChanges(lost, paths, 'the servers also lose changes');
     })().catch(rethrowIfBug);
+    const isBack = (tag: string): boolean => {
+      const move = releases.newestMove(tag);
+      return move?.state?.id === before.move.state.id || releases.recordOf(move)?.undoes === name;
+    };
     const awaited = deployment.allTags.filter(
-      (tag) =>
-        deployment.moved.has(tag) ||
-        (options.tags.includes(tag) &&
-          releases.newestMove(tag)?.state?.id === target.move.state.id),
+      (tag) => deployment.moved.has(tag) || (options.tags.includes(tag) && isBack(tag)),
     );
     const lacking = await deployment.waitForAll(awaited);
     if (failure instanceof WnError) {
-      const message = `the tags are back, but ${record.folder} may still have build ${name}: ${failure.message}`;
+      const message = `the tags are back, but the workspace may still have build ${name}: ${failure.message}`;
       throw deployment.failure(new WnError('partly', message, { hint: failure.hint }), name);
     }
     if (lacking !== null) throw deployment.failure(lacking, name);
@@ -64,35 +83,145 @@ export function undoBuild(
   });
 }
 
+/** A move back would hide the later releases from the history, so this is a release of its own. */
+async function releaseUndo(
+  deployment: Deployment,
+  tag: string,
+  state: TagState,
+  undoes: string,
+  keys: readonly string[],
+): Promise<void> {
+  const { run, options, releases } = deployment;
+  const build = [...`undo-${undoes}`].slice(0, BUILD_NAME_CHARS_MAX).join('').trim();
+  const before = showId(releases.newestMove(tag)!.state!.id);
+  const record = { run, tags: options.tags, build, undoes, folder: NO_FOLDER, with: keys, before };
+  await deployment.move(tag, state, `build ${undoes} is undone`, { step: 'release', ...record });
+  await deployment.report(`took build ${undoes} out of ${tag}, which keeps its later releases`);
+}
+
+interface UndoneBuild {
+  readonly name: string;
+  /** Its releases, newest first: one for each folder. */
+  readonly moves: readonly BuildMove[];
+  readonly keys: readonly string[];
+  /** The release whose files come back at those paths. */
+  readonly before: GoodRelease;
+}
+
 interface UndoPlan {
-  readonly undone: BuildMove;
-  /** The release whose files the workspace gets back. */
-  readonly target: GoodRelease;
-  /** Where each tag goes. Production comes first. */
-  readonly returns: ReadonlyMap<string, GoodRelease>;
+  readonly undone: UndoneBuild;
+  /** For each tag, the release to which it returns, or a new state. Production comes first. */
+  readonly steps: ReadonlyMap<string, GoodRelease | TagState>;
 }
 
 function planUndo(deployment: Deployment, name: string): UndoPlan {
   const { releases, allTags, options } = deployment;
   const { production } = releases;
-  const [undone, tagOfBuild] = findBuild(deployment, name);
-  const isForProduction = tagOfBuild === production || undone.record.tags.at(-1) === production;
-  const target = targetOfUndo(deployment, isForProduction ? production : tagOfBuild, undone);
+  const [newest, tagOfBuild] = findBuild(deployment, name);
+  const isForProduction = tagOfBuild === production || newest.record.tags.at(-1) === production;
+  const main = releases.of(isForProduction ? production : tagOfBuild);
+  const moves = foldersOf(deployment, newest);
+  const keys = [...new Set(moves.flatMap(({ record }) => keysOfRelease(record)))];
+  const undone = { name, moves, keys, before: releaseBeforeBuild(deployment, main, moves) };
+  const later = laterRelease(deployment, main, undone);
+  if (later !== null) throw movedSince(deployment, main.production, later, name);
   const leftovers = deployment.leftovers();
-  const returns = new Map<string, GoodRelease>();
+  const steps = new Map<string, GoodRelease | TagState>();
   for (const tag of allTags) {
-    const record = releases.recordOf(releases.newestMove(tag));
+    const move = releases.newestMove(tag);
+    const record = releases.recordOf(move);
     const hasBuild = record?.build === name && record.step !== 'finish';
-    if (!hasBuild && !leftovers.has(tag)) continue;
-    if (isForProduction && (tag === production || releases.isInUse(tag))) returns.set(tag, target);
-    else if (hasBuild && options.tags.includes(tag))
-      returns.set(tag, releaseBefore(deployment, tag, name));
-    else if (leftovers.has(tag)) returns.set(tag, releaseBefore(deployment, production, name));
+    const isShared = isForProduction && (tag === production || releases.isInUse(tag));
+    const isNamed = options.tags.includes(tag);
+    const back =
+      hasBuild && isNamed && !isShared
+        ? releaseBefore(deployment, tag, name)
+        : leftovers.has(tag) || (hasBuild && isShared)
+          ? releaseBefore(deployment, production, name)
+          : null;
+    const from = back ?? (isShared || isNamed ? releases.of(tag).lastGood() : null);
+    const step = from && (withoutBuild(deployment, tag, from, undone) ?? back);
+    if (step) steps.set(tag, step);
   }
-  for (const tag of options.tags.filter((each) => !returns.has(each)))
-    for (const part of foldersOf(deployment, undone))
-      refuseKeptBuild(deployment, tag, part, target);
-  return { undone, target, returns };
+  return { undone, steps };
+}
+
+/** The last good release before the build, or before the first one of its repeats. */
+function releaseBeforeBuild(
+  deployment: Deployment,
+  releases: Releases,
+  moves: readonly BuildMove[],
+): GoodRelease {
+  const [{ record }, folders] = [moves[0]!, moves.flatMap((each) => foldersOfRelease(each.record))];
+  let sinceAt = moves.at(-1)!.move.hlc;
+  for (const each of releases.inForce()) {
+    if (each.madeAt >= sinceAt) continue;
+    if (each.record === null) break;
+    const own = foldersOfRelease(each.record);
+    const isSameFolder = own.some((folder) => folders.includes(folder));
+    if (each.build === record.build && (isSameFolder || own.length + folders.length === 0))
+      sinceAt = each.madeAt;
+    else if (isSameFolder) break;
+  }
+  const before = releases.lastGoodExcept(record.build, deployment.releases.production, sinceAt);
+  if (before === null) throw noEarlierRelease(releases.production, record.build);
+  return before;
+}
+
+/** The newest release after the build that has replaced some of it. A move by hand always counts. */
+function laterRelease(
+  deployment: Deployment,
+  releases: Releases,
+  { name, moves, keys, before }: UndoneBuild,
+): GoodRelease | null {
+  const folders = moves.flatMap(({ record }) => foldersOfRelease(record));
+  for (const later of releases.inForce()) {
+    const { record, previous, move } = later;
+    if (later.madeAt < moves[0]!.move.hlc || later.build === name) break;
+    if (move.state.id === before.move.state.id) return null;
+    if (record === null || previous === null) return later;
+    if (foldersOfRelease(record).some((folder) => folders.includes(folder))) return later;
+    if (differingFiles(deployment, previous.move.state, move.state, keys).length > 0) return later;
+  }
+  return null;
+}
+
+/**
+ * A tag's state with the build's paths as they were before. Null if the tag has nothing of the build, or
+ * has a later build there. Throws `conflict` if a later move has kept only a part of the build.
+ */
+function withoutBuild(
+  deployment: Deployment,
+  tag: string,
+  from: GoodRelease,
+  undone: UndoneBuild,
+): TagState | null {
+  const { name, moves, keys, before } = undone;
+  const [{ replica }, releases] = [deployment, deployment.releases.of(tag)];
+  const [built, tagged] = [moves[0]!.move.state, from.move.state];
+  // An earlier release, to which the tag goes back, may share some files with the build.
+  if (from.madeAt <= before.madeAt) return null;
+  const others = new Set(differingFiles(deployment, built, tagged, keys));
+  const changed = differingFiles(deployment, before.move.state, built, keys);
+  if (changed.every((path) => others.has(path))) return null;
+  const hasLaterBuild = (each: BuildMove): boolean =>
+    foldersOfRelease(each.record).some((folder) => releases.hasLaterBuild(each, folder));
+  if (moves.some(hasLaterBuild)) return null;
+  if (others.size === 0 && from.record !== null)
+    return withId(replica, mixStates(replica, tagged, before.move.state, keys).stored);
+  if (from.madeAt < moves[0]!.move.hlc || from.record?.undoes !== undefined) return null;
+  throw movedSince(deployment, tag, from, name);
+}
+
+function differingFiles(
+  { replica }: Deployment,
+  one: TagState,
+  other: TagState,
+  keys: readonly string[],
+): readonly string[] {
+  return changedPaths(openState(replica, one), openState(replica, other))
+    .filter((change) => changesFile(change) && matchesPathFilter(keyOfPath(change.path), keys))
+    .map(({ path }) => path);
 }
 
 /** For a tag to which another job has released the build, such as a canary before an approval. */
@@ -102,33 +231,6 @@ function releaseBefore(deployment: Deployment, tag: string, name: string): GoodR
     releases.of(tag).lastGoodExcept(name, releases.production) ?? releases.lastGoodExcept(name);
   if (before === null) throw noEarlierRelease(tag, name);
   return before;
-}
-
-/** A move by hand, or a later release of another folder, leaves the build's files on the tag. */
-function refuseKeptBuild(
-  deployment: Deployment,
-  tag: string,
-  undone: BuildMove,
-  target: GoodRelease,
-): void {
-  const {
-    move,
-    record: { build, folder },
-  } = undone;
-  const newest = deployment.releases.newestMove(tag);
-  if (!isTagPlace(newest) || newest.hlc < move.hlc) return;
-  if (deployment.releases.of(tag).hasLaterBuild(undone)) return;
-  const [built, good, tagged] = [move, target.move, newest].map(({ state }) =>
-    deployment.filesOf(state, folder),
-  );
-  const changed = differingPaths(built!, good!);
-  const kept = changed.filter((path) => isSameFile(tagged!.get(path), built!.get(path)));
-  const record = deployment.releases.recordOf(newest);
-  // An earlier release, to which the tag has gone back, may share some files with the build.
-  const hasPart = record?.step !== 'return' && kept.some((path) => built!.get(path)?.store);
-  if (!hasPart && (kept.length === 0 || kept.length < changed.length)) return;
-  const later = record?.build ?? null;
-  throw movedSince(deployment, tag, { move: newest, build: later }, build);
 }
 
 /**
@@ -177,19 +279,6 @@ function foldersOf({ releases }: Deployment, undone: BuildMove): readonly BuildM
       newest.set(folder, each);
   }
   return [...newest.values()];
-}
-
-function targetOfUndo(deployment: Deployment, tag: string, { record }: BuildMove): GoodRelease {
-  const releases = deployment.releases.of(tag);
-  const present = releases.lastGood();
-  const target =
-    present?.build === record.build
-      ? releases.lastGoodExcept(record.build, deployment.releases.production)
-      : present;
-  if (target === null) throw noEarlierRelease(tag, record.build);
-  if (target.origin !== present?.origin || showId(target.move.state.id) === record.before)
-    return target;
-  throw movedSince(deployment, tag, target, record.build);
 }
 
 function noEarlierRelease(tag: string, build: string): WnError {

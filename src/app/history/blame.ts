@@ -7,7 +7,7 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { STRONG_LOG_ID } from '../../repo/fold/api.js';
 import { commitOfStamp, commitsOfChange } from '../../repo/history/api.js';
-import { withVerdictsOf, type Moment } from '../../repo/past/api.js';
+import { keyOfPath, momentAtKey, withVerdictsOf, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { toJson } from '../../tree/fields/field.js';
@@ -39,9 +39,10 @@ export interface BlameResult {
 export function blame(
   replica: Replica,
   { node, path }: ViewEntry,
-  moment: Moment,
+  revision: Moment,
   oldMerges: OldMerges | null = null,
 ): BlameResult {
+  const moment = momentAtKey(revision, keyOfPath(path));
   const versions = new Versions(withVerdictsOf(replica, moment), oldMerges);
   const state = versions.stateAt(moment);
   const text = textIn(state, node);

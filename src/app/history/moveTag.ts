@@ -15,6 +15,7 @@ import {
   capAllowsTags,
   DECISION_PATH,
   findTag,
+  hasChangedVerdicts,
   momentOfState,
   movesOfTag,
   placeholderNameOfTag,
@@ -39,6 +40,7 @@ import { deviceLabel } from '../results/authorship.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { refusalOfState, type RefusedRelease } from '../delivery/rollout.js';
+import type { FileDifferences } from '../deploy/unreleased.js';
 
 export interface TagRequest {
   readonly name: string;
@@ -66,6 +68,8 @@ export interface MovedTag extends TagMoveResult {
   readonly unchecked?: readonly UserText[];
   /** Present if servers have refused this state before. */
   readonly refused?: RefusedRelease;
+  /** For a tag whose state `wn deploy` had made: the files that this move changes. */
+  readonly shipped?: FileDifferences;
   /** Without a revision: what is on disk, but not in the tagged state. */
   readonly leftOut?: readonly PathOutsideCommit[];
 }
@@ -175,7 +179,7 @@ function isThereAlready(replica: Replica, before: TagMove, request: TagRequest):
   if (request.mayBeStale === true) return false;
   const { name, state } = before;
   const moment = orNull(() => momentOfState(replica, state, name));
-  const isIntact = moment !== null && moment.verdicts === undefined;
+  const isIntact = moment !== null && !hasChangedVerdicts(moment);
   return isIntact && request.message === null && findTag(replica, name)?.rivals.length === 0;
 }
 

@@ -27,6 +27,8 @@ import {
 } from './moveTag.js';
 import { nothingTaggedError, shownState } from './tagStates.js';
 import { fetchingAllReports } from '../remotes/sessionReports.js';
+import { hasEverNamed, shippedByMove, shippedText } from '../deploy/movesByHand.js';
+import type { FileDifferences } from '../deploy/unreleased.js';
 
 /** A move with its revisions as the user has typed them. */
 export interface TagOrder extends Omit<TagRequest, 'state' | 'expected'> {
@@ -72,13 +74,26 @@ export async function carryOutTagOrder(
   const request = { ...order, state, expected, mayBeStale: unchecked.length > 0 };
   const leftOut = shown?.leftOut ?? [];
   if (leftOut.length > 0) await confirmLeftOut(context, repository, request, leftOut);
+  const shipped = shippedByMove(replica, name, state);
+  if (shipped !== null) await confirmShipped(context, repository, request, shipped);
   const moved = await moveTag(context, repository, request);
-  return { ...moved, ...nonEmpty({ unchecked, leftOut }) };
+  return { ...moved, ...(shipped && { shipped }), ...nonEmpty({ unchecked, leftOut }) };
 }
 
-function hasEverNamed(replica: Replica, name: string, { id }: TagState): boolean {
-  for (const { state } of movesOfTag(replica, name)) if (state?.id === id) return true;
-  return false;
+/** A script goes on, because this move is what it has asked for. Throws `interrupted` after a no. */
+async function confirmShipped(
+  context: Context,
+  { replica }: Repository,
+  request: TagRequest,
+  shipped: FileDifferences,
+): Promise<void> {
+  const [last] = movesOfTag(replica, request.name);
+  // A move that fails anyway is worth no question.
+  checkMove(replica, request, last);
+  await warnEvenIfQuiet(context, shippedText(request.name, shipped));
+  const question = { text: 'Move the tag', flag: '--json' };
+  if (context.interactive && !(await context.prompter.confirm(context, question)))
+    throw new WnError('interrupted', 'nothing was tagged');
 }
 
 const LEFT_OUT_SHOWN_MAX = 10;

@@ -1,7 +1,13 @@
 /** Chooses the state that a new tag names, and describes the state of an existing one. */
 import { secretsInText } from '../../core/text/secretPatterns.js';
 import { hasCode, WnError } from '../../core/errors.js';
-import { currentStateOf, stateAtMomentSync } from '../../repo/past/api.js';
+import {
+  currentStateOf,
+  nodeOpsInCommits,
+  plainMomentsOf,
+  stateAtMomentSync,
+  type Moment,
+} from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isTagName, TAG_NAME_CHARS_MAX } from '../../core/text/tagName.js';
 import { corrected, elsewhere, wn } from '../../core/hints/commandLine.js';
@@ -11,6 +17,7 @@ import {
   findTag,
   listTags,
   placesOfTag,
+  type StoredMoment,
   type Tag,
   type TagState,
 } from '../../repo/tags/api.js';
@@ -24,6 +31,11 @@ import { tagMoveResult, tagResult, type TagMoveResult, type TagResult } from '..
 import type { Repository } from '../workspace/repository.js';
 import type { TagRequest } from './moveTag.js';
 import type { Rollout } from '../delivery/rollout.js';
+import { commitKey } from '../../repo/history/api.js';
+import { momentsByNode } from '../../tree/paths/nodeMoments.js';
+import { unreleasedAt } from '../deploy/movesByHand.js';
+import { unfinishedTest } from '../deploy/releases.js';
+import type { FileDifferences } from '../deploy/unreleased.js';
 
 /** Throws `usage`. A name must not mean something else on a copy that lacks the tag. */
 export function checkTagName(name: string, nowMs: number): void {
@@ -115,14 +127,16 @@ export function shownState(repository: Repository, order: TagFlags): Promise<Sta
 }
 
 /** The state of the committed files. Call it under the lock. */
-export async function presentState(replica: Replica): Promise<TagState> {
+async function presentState(replica: Replica): Promise<TagState> {
+  const moment = await presentMoment(replica);
+  return replica.progress.interruptible(() => ({ id: hashOfFiles(replica), ...moment }));
+}
+
+/** Like `presentState`, without the hash, which reads all files. */
+export async function presentMoment(replica: Replica): Promise<StoredMoment> {
   await replica.flush(null);
-  const now = currentStateOf(replica);
-  const moment = { ...now, time: 0n, strong: null };
-  return replica.progress.interruptible(() => ({
-    id: hashOfFiles(now),
-    ...describeMoment(replica, moment),
-  }));
+  const { frontier, strongIndex } = currentStateOf(replica);
+  return describeMoment(replica, { frontier, strongIndex, time: 0n, strong: null });
 }
 
 function listed(paths: readonly string[]): string {
@@ -158,17 +172,39 @@ export interface TagDetails extends TagResult, Partial<Rollout> {
   readonly revoked: number;
   /** True if a purge has removed files from the state. */
   readonly purged: boolean;
+  /** If `wn deploy` has made the state: the committed changes that it lacks. */
+  readonly unreleased?: FileDifferences;
   /** Newest first. Item n is `NAME@{n}`. */
   readonly moves: readonly TagMoveResult[];
 }
 
 /** Also describes a deleted tag. Throws `not_found` if the tag never existed. */
 export function tagDetails(replica: Replica, name: string): TagDetails {
-  const moves = Array.from(placesOfTag(replica, name), (move) => tagMoveResult(replica, move));
+  const isUnfinished = unfinishedTest(replica);
+  const moves = Array.from(placesOfTag(replica, name), (move) =>
+    tagMoveResult(replica, move, isUnfinished),
+  );
   if (moves[0] === undefined) throw noSuchTag(name);
   const tag = findTag(replica, name);
   if (tag === null) return { name, ...moves[0], rivals: [], ...NO_FILES, moves };
-  return { ...tagResult(replica, tag), ...filesOf(replica, tag), moves };
+  const unreleased = unreleasedAt(replica, name);
+  return {
+    ...tagResult(replica, tag),
+    ...filesOf(replica, tag),
+    ...(unreleased && { unreleased }),
+    moves,
+  };
+}
+
+/** Counts a commit only if the tag has one of its files from a moment that keeps it. */
+function countRevoked(replica: Replica, moment: Moment): number {
+  const momentOf = momentsByNode(replica, moment);
+  const kept = plainMomentsOf(moment).flatMap((part) =>
+    (part.verdicts?.live ?? []).filter((ref) =>
+      [...nodeOpsInCommits(replica, [ref])].some(({ node }) => momentOf(node) === part),
+    ),
+  );
+  return new Set(kept.map(commitKey)).size;
 }
 
 const NO_FILES = { files: null, missing: 0, revoked: 0, purged: false };
@@ -179,7 +215,7 @@ function filesOf(replica: Replica, tag: Tag): Omit<TagDetails, keyof TagResult |
     return {
       files: [...state.view.walk()].filter(({ type }) => type !== 'folder').length,
       missing: missingBlobs(state).length,
-      revoked: moment.verdicts?.live.length ?? 0,
+      revoked: countRevoked(replica, moment),
       purged: id !== tag.state.id,
     };
   } catch (error) {

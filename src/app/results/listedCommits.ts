@@ -1,8 +1,8 @@
 /** The commits that `wn log` lists for people. `HEAD` is the first of them, and `HEAD~N` counts them. */
 import { stampTime } from '../../core/model/hlc.js';
 import type { Op } from '../../core/model/op.js';
-import type { CommitRef } from '../../repo/history/api.js';
-import { momentOfCommit, strongIndexAt, type Moment } from '../../repo/past/api.js';
+import { includes, type CommitRef } from '../../repo/history/api.js';
+import { combineByPath, momentOfCommit, strongIndexAt, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isMemberDecision } from '../../repo/strong/api.js';
 import { isTagCommit } from '../../repo/tags/api.js';
@@ -88,19 +88,22 @@ export function listedCommitBack(
   foldsRuns: boolean,
 ): ListedCommit | null {
   let [left, index] = [steps, strongIndexAt(replica, until)];
-  const lastIndex = index;
   for (const commit of listedCommits(replica, { until, foldsRuns })) {
     if (left-- > 0) {
       if ('at' in commit) index = Math.min(index, commit.index - 1);
       continue;
     }
     const at = stampOfListed(replica.history, commit);
-    const frontier = new Map(frontierBeforeStamp(replica.history, until.frontier, at));
-    if (!('at' in commit)) frontier.set(commit.log, commit.seq);
     // The list is sorted by time, so a slow clock can put a commit below an entry that it needs.
     const needed = 'at' in commit ? commit.index : momentOfCommit(replica, commit).strongIndex;
-    const strongIndex = Math.max(index, Math.min(needed, lastIndex));
-    return { commit, moment: { frontier, time: stampTime(at), strong: null, strongIndex } };
+    const upToCommit = (part: Moment): Moment => {
+      const frontier = new Map(frontierBeforeStamp(replica.history, part.frontier, at));
+      if (!('at' in commit) && includes(part.frontier, commit))
+        frontier.set(commit.log, commit.seq);
+      const strongIndex = Math.min(Math.max(index, needed), strongIndexAt(replica, part));
+      return { frontier, time: stampTime(at), strong: null, strongIndex };
+    };
+    return { commit, moment: combineByPath(replica, [until], ([part]) => upToCommit(part!)) };
   }
   return null;
 }

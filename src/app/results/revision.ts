@@ -25,6 +25,7 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { isTagName } from '../../core/text/tagName.js';
 import {
+  hasChangedVerdicts,
   isTagPlace,
   momentOfState,
   isTagCommit,
@@ -299,7 +300,7 @@ function taggedStateByPrefix(replica: Replica, word: string): TagPlace | null {
  */
 function atTag(replica: Replica, tag: TagPlace): Revision {
   const moment = momentOfState(replica, tag.state, `the tag ${tag.name}`);
-  if (moment.verdicts !== undefined) openTag(replica, tag);
+  if (hasChangedVerdicts(moment)) openTag(replica, tag);
   return { ...moment, commit: null, strong: null, tag };
 }
 

@@ -1,6 +1,6 @@
 /** Parses Git's ranges of revisions, `A..B` and `A...B`, and combines revisions. */
 import { commonFrontier } from '../../repo/history/api.js';
-import { strongIndexAt, type Moment } from '../../repo/past/api.js';
+import { combineByPath, momentWithAll, strongIndexAt, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { RANGE, type Revision } from './revision.js';
 
@@ -25,6 +25,10 @@ export async function resolveRange(
 }
 
 function sharedBy(replica: Replica, a: Moment, b: Moment): Moment {
+  return combineByPath(replica, [a, b], ([one, other]) => sharedByPlain(replica, one!, other!));
+}
+
+function sharedByPlain(replica: Replica, a: Moment, b: Moment): Moment {
   const frontier = [...commonFrontier([a.frontier, b.frontier])].filter(([, seq]) => seq >= 0);
   return {
     frontier: new Map(frontier),
@@ -42,13 +46,5 @@ export function intersectionOf(replica: Replica, a?: Moment, b?: Moment): Moment
 /** The moment that includes what any of these includes. Undefined if there is none. */
 export function unionOf(replica: Replica, moments: readonly Moment[]): Moment | undefined {
   if (moments.length <= 1) return moments[0];
-  const frontier = new Map(moments[0]!.frontier);
-  for (const [log, seq] of moments.flatMap((moment) => [...moment.frontier]))
-    frontier.set(log, Math.max(seq, frontier.get(log) ?? -1));
-  return {
-    frontier,
-    time: moments.map(({ time }) => time).reduce((a, b) => (a > b ? a : b)),
-    strong: null,
-    strongIndex: Math.max(...moments.map((moment) => strongIndexAt(replica, moment))),
-  };
+  return combineByPath(replica, moments, (plain) => momentWithAll(replica, plain));
 }

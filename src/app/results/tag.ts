@@ -8,6 +8,8 @@ import type { Tag, TagMove } from '../../repo/tags/api.js';
 import { deviceNameOrShortKey, type DeviceIdAndName } from './authorship.js';
 import { commitSummary } from './commit.js';
 import { shortStateId } from '../../core/text/tagName.js';
+import { recordOfMove } from '../../tree/follow/moveRecord.js';
+import { unfinishedTest } from '../deploy/releases.js';
 
 export interface TagMoveResult extends DeviceIdAndName {
   /** The id of the tagged files. Null if the move deleted the tag. */
@@ -19,6 +21,8 @@ export interface TagMoveResult extends DeviceIdAndName {
   readonly level: 'local' | 'strong';
   /** The entry of the strong log that accepted the move. */
   readonly index?: number;
+  /** Present for a build of `wn deploy` that hasn't passed: its job is running, has failed, or was killed. */
+  readonly unfinished?: true;
 }
 
 export interface TagResult extends TagMoveResult {
@@ -27,7 +31,12 @@ export interface TagResult extends TagMoveResult {
   readonly rivals: readonly TagMoveResult[];
 }
 
-export function tagMoveResult(replica: Replica, { state, ref, entry }: TagMove): TagMoveResult {
+export function tagMoveResult(
+  replica: Replica,
+  move: TagMove,
+  isUnfinished = unfinishedTest(replica),
+): TagMoveResult {
+  const { state, ref, entry } = move;
   const { commit, device, deviceName, time, msg } = commitSummary(replica, ref);
   return {
     state: state && showId(state.id),
@@ -37,6 +46,7 @@ export function tagMoveResult(replica: Replica, { state, ref, entry }: TagMove):
     time,
     msg,
     ...(entry === null ? { level: 'local' } : { level: 'strong', index: entry }),
+    ...(isUnfinished(move, recordOfMove(replica, move)) && { unfinished: true }),
   };
 }
 

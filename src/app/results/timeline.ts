@@ -3,7 +3,7 @@
  * of one page and counts the rest from the frontiers. With a path, it looks up the commits that
  * touched it.
  */
-import { groupBy, lowerBound, mergeSorted } from '../../core/collections.js';
+import { groupBy, lowerBound, memoize, mergeSorted } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { stampLog, stampTime, type Hlc, type Stamp } from '../../core/model/hlc.js';
@@ -26,6 +26,7 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { StrongCommit, StrongCommitRef } from '../../repo/strong/api.js';
 import { listedAutosaves, type FoldedCommit } from './autosaves.js';
 import { decodeCursor, encodeCursor, type Page } from './paging.js';
+import { momentsByNode } from '../../tree/paths/nodeMoments.js';
 
 /** Ordinary commits by their first and last seq, and strong commits by index. */
 export interface CommitRanges {
@@ -40,7 +41,7 @@ export interface TimelineOptions {
   /** Only commits that touched this path or something below it. */
   readonly path?: string | PathSelection | undefined;
   /** Only commits after this revision. */
-  readonly since?: Pick<Moment, 'frontier' | 'time' | 'strongIndex'> | undefined;
+  readonly since?: Moment | undefined;
   /** Only commits that this revision includes. */
   readonly until?: Moment | undefined;
   readonly within?: CommitRanges | undefined;
@@ -75,7 +76,7 @@ interface Scope {
   readonly isBy: (device: DeviceId) => boolean;
   readonly hasStrong: (commit: StrongCommitRef) => boolean;
   /** Undefined for the whole history. */
-  readonly since: TimelineOptions['since'];
+  readonly since: Pick<Moment, 'frontier' | 'time'> | undefined;
   readonly foldsRuns: boolean;
 }
 
@@ -113,10 +114,35 @@ export function openTimeline(replica: Replica, options: Omit<TimelineOptions, 'l
   const scope = scopeOf(replica, options);
   const after = options.after === undefined ? null : decodeCursor(options.after, isStamp);
   const nodes = options.path === undefined ? null : selectedNodes(replica, options.path);
-  const selection = nodes === null ? selectAll(replica, scope) : selectOn(replica, scope, nodes);
+  const selection = selectCommits(replica, options, scope, nodes);
   const decisions = nodes === null ? selectDecisions(replica, scope, options) : [];
   const commits = newestFirst(replica, scope, selection, decisions, after);
   return { commits, total: selection.total + decisions.length, nodes };
+}
+
+/** A release has each file from a moment of its own, so a commit may count for only some of its files. */
+function selectCommits(
+  replica: Replica,
+  options: Omit<TimelineOptions, 'limit'>,
+  scope: Scope,
+  nodes: readonly NodeId[] | null,
+): Selection {
+  const { since, until } = options;
+  if ((since?.parts ?? until?.parts) === undefined)
+    return nodes === null
+      ? selectAll(replica, scope)
+      : selectOn(replica, scope, nodes, () => scope);
+  const [sinceOf, untilOf] = [since, until].map(
+    (moment) => moment && momentsByNode(replica, moment),
+  );
+  const scopeFor = memoize(Infinity, (from: Moment | undefined) =>
+    memoize(Infinity, (to: Moment | undefined) =>
+      scopeOf(replica, { ...options, since: from, until: to }),
+    ),
+  );
+  return selectOn(replica, scope, nodes ?? replica.index.nodes(), (node) =>
+    scopeFor(sinceOf?.(node))(untilOf?.(node)),
+  );
 }
 
 function selectDecisions(
@@ -201,15 +227,21 @@ function isMessageOf({ strong }: Replica, { log, seq }: CommitRef, index: number
   return message?.log === log && message.seq === seq;
 }
 
-function selectOn(replica: Replica, scope: Scope, nodes: readonly NodeId[]): Selection {
-  const { now, hasStrong, since, foldsRuns } = scope;
-  const commits = touching(replica, nodes, now, since?.frontier ?? new Map<LogId, number>());
+function selectOn(
+  replica: Replica,
+  { now, foldsRuns }: Scope,
+  nodes: readonly NodeId[],
+  scopeOn: (node: NodeId) => Scope,
+): Selection {
+  const commits = touching(replica, nodes, scopeOn);
   const byLog = groupBy(commits, ({ log }) => log);
   for (const refs of byLog.values()) refs.sort((a, b) => a.seq - b.seq);
   const strong = nodes
     .filter((node) => replica.view.record(node).strong !== null)
-    .flatMap((node) => [...replica.strong.history.commits({ node, since: since?.time })])
-    .filter(hasStrong)
+    .flatMap((node) => {
+      const { since, hasStrong } = scopeOn(node);
+      return [...replica.strong.history.commits({ node, since: since?.time })].filter(hasStrong);
+    })
     .sort((a, b) => (a.at > b.at ? -1 : 1))
     .filter(({ at }, place, all) => at !== all[place - 1]?.at);
   return {
@@ -334,15 +366,16 @@ function nodesAt(replica: Replica, path: string): readonly NodeId[] {
 function touching(
   replica: Replica,
   nodes: readonly NodeId[],
-  now: Frontier,
-  since: Frontier,
+  scopeOn: (node: NodeId) => Scope,
 ): readonly CommitRef[] {
   const { history, index } = replica;
   const found = new Map<string, CommitRef>();
   for (const node of nodes) {
+    const { now, since } = scopeOn(node);
     for (const { log, seq } of index.opRefs(node)) {
       const ref = { log: history.logOfNumber(log), seq };
-      if (includes(now, ref) && !includes(since, ref)) found.set(`${ref.log}/${ref.seq}`, ref);
+      if (includes(now, ref) && !(since && includes(since.frontier, ref)))
+        found.set(`${ref.log}/${ref.seq}`, ref);
     }
   }
   return [...found.values()];

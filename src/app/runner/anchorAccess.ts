@@ -15,7 +15,7 @@ import { retry } from '../../core/retry.js';
 import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { Draft } from '../../repo/draft.js';
-import { placeholderNameOfTag, tagOp } from '../../repo/tags/api.js';
+import { placeholderNameOfTag, tagOp, type TagState } from '../../repo/tags/api.js';
 import { initialContent } from '../../tree/commit/edit.js';
 import type { StrongCommitInfo } from '../../tree/commit/workCopy.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
@@ -71,6 +71,7 @@ import { signRunnerCommits, type RunnerCommits } from './ownCommits.js';
 import { waitAtAnchors } from './waitAtAnchors.js';
 import type { RefusedRelease } from '../delivery/rollout.js';
 import type { ServerWait } from '../delivery/verdict.js';
+import type { FileDifferences } from '../deploy/unreleased.js';
 
 /** A job can't ask for an outcome later, so it asks for this many time-outs more than a copy. */
 const RESEND_TIMEOUTS = 6;
@@ -210,6 +211,9 @@ export class AnchorAccess implements RunnerAccess {
     if (plan.move === null) return plan.notes as MovedTag;
     const { place, state, previous, after } = plan.move;
     requireRightToTag(runner, after !== null);
+    // The group decides each tag that `wn deploy` has moved.
+    const isMove = after !== null && previous !== null && state !== null;
+    const shipped = isMove ? await this.shippedByMove(name, state, timeoutMs) : null;
     const proposal = after === null ? null : { nonce: toHex(this.newNonce()), after };
     const draft = this.newDraft(message);
     draft.add(
@@ -226,9 +230,29 @@ export class AnchorAccess implements RunnerAccess {
       ...(index === null ? { level: 'local' } : { level: 'strong', index }),
       ...{ previous, changed: true },
       ...(plan.notes !== null && { refused: plan.notes as RefusedRelease }),
+      ...(shipped && { shipped }),
     };
     if (token !== undefined && index === null) await this.handIn(token, moved, timeoutMs);
     return moved;
+  }
+
+  /** Null also at an anchor with 0.9.0, which doesn't know the question. */
+  private async shippedByMove(
+    name: string,
+    state: TagState,
+    timeoutMs: number,
+  ): Promise<FileDifferences | null> {
+    try {
+      const answer: unknown = await this.anchors.call(
+        'shippedByMove',
+        { name, state },
+        { timeoutMs },
+      );
+      return answer as FileDifferences | null;
+    } catch (error) {
+      if (rethrowIfBug(error).message === UNKNOWN_CALL_TEXT) return null;
+      throw error;
+    }
   }
 
   async waitForServers(wait: ServerWait): Answer<'waitForServers'> {

@@ -72,6 +72,7 @@ import type { ServerWait } from '../delivery/verdict.js';
 import { serversNow, waitInCopy } from '../history/waitForServers.js';
 import { warnOfGaps } from '../remotes/shortfalls.js';
 import { hasStoredCommits, type ExchangeNeed } from '../remotes/exchangeVerdict.js';
+import { shippedByMove } from '../deploy/movesByHand.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 
@@ -147,11 +148,12 @@ export class TemporaryCopy implements RunnerAccess {
     const unchecked = await catchUpOnTags(context, repository, order);
     if (order.token !== undefined) await this.group.refresh(order.timeout);
     const request = await tagRequestForRunner(repository.replica, order);
+    const shipped = shippedByMove(repository.replica, order.name, request.state);
     const moved = await withHandIn(context, () => moveTag(context, repository, request));
     const failure =
       moved.changed && moved.level === 'local' ? await this.push(order.timeout) : null;
     if (failure !== null) throw failure;
-    return unchecked.length === 0 ? moved : { ...moved, unchecked };
+    return { ...moved, ...(shipped && { shipped }), ...(unchecked.length > 0 && { unchecked }) };
   }
 
   waitForServers(wait: ServerWait): Answer<'waitForServers'> {

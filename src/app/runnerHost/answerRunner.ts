@@ -59,6 +59,7 @@ import { takesTurns, Turn, type TurnQueues } from './turns.js';
 import { watchServers } from './watchServers.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { refusalOfState, rolloutNow } from '../delivery/rollout.js';
+import { shippedByMove } from '../deploy/movesByHand.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const POLL_MS = 5;
@@ -224,6 +225,9 @@ class RunnerSession implements Handlers {
       return { notes: state && refusalOfState(replica, reports, order.name, state.id), move };
     });
   };
+
+  shippedByMove: Handlers['shippedByMove'] = ({ name, state }) =>
+    this.host.shared.read(() => shippedByMove(this.replica, name, state));
 
   planDecision: Handlers['planDecision'] = async (question, limits) => {
     const ledger = await this.refresh(limits);

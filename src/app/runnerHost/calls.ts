@@ -242,6 +242,11 @@ const CALLS = {
     }),
     JSON_OBJECT,
   ],
+  /** Returns the files that a move by hand would change, if `wn deploy` has made the tag's state. */
+  shippedByMove: [
+    record('shippedByMove', { name: TAG, state: TAG_STATE_CODEC }),
+    nullable(JSON_OBJECT),
+  ],
 } as const;
 
 export type RunnerCall = keyof typeof CALLS;

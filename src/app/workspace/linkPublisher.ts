@@ -43,6 +43,7 @@ import {
 } from './publishedFiles.js';
 import {
   formerState,
+  storedFormOf,
   undisputedState,
   withFiles,
   type ChosenState,
@@ -296,9 +297,8 @@ export class LinkPublisher implements Publisher {
       const { message, repair } = distrustText('hooks.check');
       throw new WnError('failed', message, { hint: repair });
     }
-    const { frontier, strongIndex } = state;
     const hash = hashOfFiles(files);
-    const shown = { link: link.path, hash, frontier: [...frontier], strongIndex, later, build };
+    const shown = { link: link.path, hash, ...storedFormOf(state), later, build };
     const before = link.current();
     const list = before === null ? null : link.folder(before).readList();
     const paths = pathsForHooks(files, list ?? new Map(), damaged);

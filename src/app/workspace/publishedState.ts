@@ -7,8 +7,11 @@ import type { FolderList } from '../../node/disk/publishedFolder.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import {
   currentStateOf,
+  keyOfPath,
+  momentOfParts,
   possiblyDifferingNodes,
   stateAtFrontier,
+  stateAtMomentSync,
   type StateAtMoment,
 } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -34,6 +37,8 @@ export interface ShownState extends StoredMoment {
   /** Of its files. */
   readonly hash: string;
   readonly later?: LaterParts | undefined;
+  /** Only for a release with parts. */
+  readonly parts?: readonly (StoredMoment & { readonly key: string })[] | undefined;
   /** Its name in `wn deploy`. */
   readonly build?: string | null | undefined;
 }
@@ -48,6 +53,14 @@ export interface ChosenState extends Pick<ShownState, 'build'> {
 
 export function withFiles(replica: Replica, state: StateAtMoment): ChosenState {
   return { state, files: listStateFiles(state, new OmittedFolders(replica)) };
+}
+
+/** What `formerState` needs to build the state again. */
+export function storedFormOf(state: StateAtMoment): StoredMoment & Pick<ShownState, 'parts'> {
+  const parts = state.parts
+    ?.map((part) => ({ key: keyOfPath(part.path), ...storedFormOf(part.state) }))
+    .sort((a, b) => (a.key < b.key ? -1 : 1));
+  return { frontier: [...state.frontier], strongIndex: state.strongIndex, ...(parts && { parts }) };
 }
 
 /** Throws if a purge, a revocation or a restore has changed that part of the history. */
@@ -72,7 +85,8 @@ export function undisputedState(
   const refusal = new WnError('conflict', `${disputes[0].path} has a conflict`, {
     hint: say`decide in a copy that may write: ${elsewhere(wn('conflicts', [workspacePath(disputes[0].path)]))}`,
   });
-  if (shown === undefined || !isInHistory(replica, shown)) throw refusal;
+  if (shown === undefined || shown.parts !== undefined || !isInHistory(replica, shown))
+    throw refusal;
   const held = nodesToHold(replica, disputes, publishedFilesOf(replica, shown));
   if (held.size === 0) return withFiles(replica, now);
   const changed = possiblyDifferingNodes(replica, stateOf(replica, shown), now);
@@ -114,7 +128,14 @@ function isInHistory({ history, strong }: Replica, shown: ShownState): boolean {
   );
 }
 
-function stateOf(replica: Replica, base: StoredMoment, parts: LaterParts = []): StateAtMoment {
+function stateOf(replica: Replica, base: ShownState, parts: LaterParts = []): StateAtMoment {
+  if (base.parts !== undefined) {
+    const released = base.parts.map(({ key, frontier, strongIndex }) => ({
+      key,
+      moment: { frontier: new Map(frontier), strongIndex, time: 0n, strong: null },
+    }));
+    return stateAtMomentSync(replica, momentOfParts(replica, released));
+  }
   const later = parts.map((part) => ({ ...part, frontier: new Map(part.frontier) }));
   const moment = later.length > 0 ? { later } : {};
   return stateAtFrontier(replica, new Map(base.frontier), base.strongIndex, moment);

@@ -14,6 +14,7 @@ import { shortStateId } from '../../core/text/tagName.js';
 import { rivalsAdvice, type TagMoveResult } from '../../app/results/tag.js';
 import type { TextOutput } from '../output.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { differencesText } from '../../app/deploy/unreleased.js';
 
 /** One row for each move, which begins with its label. */
 export function renderTagMoves(
@@ -23,12 +24,16 @@ export function renderTagMoves(
 ): void {
   const { style } = out;
   out.table(
-    moves.map(({ state, time, device, deviceName, level, msg }, at) => [
+    moves.map(({ state, time, device, deviceName, level, msg, unfinished }, at) => [
       labelOf(at),
       state === null ? 'deleted' : style.yellow(shortStateId(state)),
       style.time(time),
       deviceNameOrShortKey(device, deviceName),
-      [...(level === 'strong' ? ['(strong)'] : []), ...(msg?.split('\n', 1) ?? [])].join(' '),
+      [
+        ...(level === 'strong' ? ['(strong)'] : []),
+        ...(msg?.split('\n', 1) ?? []),
+        ...(unfinished ? ['(hasn’t passed)'] : []),
+      ].join(' '),
     ]),
   );
 }
@@ -41,6 +46,7 @@ export function renderTagDetails(tag: TagDetails, out: TextOutput): void {
   if (revoked > 0)
     out.line`it keeps ${countWithNoun(revoked, 'commit')} that a revocation has voided since: ${wn('quarantine list')}`;
   if (tag.purged) out.line('a purge has removed or replaced files in it');
+  if (tag.unreleased) out.prose`not released: ${differencesText(tag.unreleased)}`;
   for (const advice of rivalsAdvice(tag)) out.line(adviceText(advice));
   const labelOf = (back: number): string => (back === 0 ? name : `${name}@{${back}}`);
   const shown = out.style.isPlain ? moves.slice(0, MOVE_ROWS_MAX) : moves;

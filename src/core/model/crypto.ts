@@ -31,6 +31,7 @@ export type HashTag =
   | 'wn/view/1'
   | 'wn/frontier/1'
   | 'wn/tagged-files/1'
+  | 'wn/part/1'
   | 'wn/file/1'
   | 'wn/ignore/1'
   | 'wn/owned-path/1'

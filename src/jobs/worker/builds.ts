@@ -6,11 +6,14 @@ import {
   commitKey,
   commitsBeyond,
   commitsOfChange,
+  commonFrontier,
+  includes,
   type CommitRef,
 } from '../../repo/history/api.js';
 import {
   momentOfCommit,
   nodeOpsInCommits,
+  plainMomentsOf,
   type FoldedState,
   type Moment,
 } from '../../repo/past/api.js';
@@ -21,6 +24,7 @@ import { FormerPaths } from '../../tree/paths/formerPath.js';
 import { findJob, jobOfNode, jobPath, readJobField, type LoadedJob } from '../client/load.js';
 import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { decodeStoredState } from '../client/storedState.js';
+import { momentsByNode } from '../../tree/paths/nodeMoments.js';
 
 /** The state of the workspace just after the job's outputs were committed. */
 export const BUILT_FIELD = 'built';
@@ -108,14 +112,21 @@ export function compareStates(replica: Replica, one: Moment, other: Moment): Sta
 
 function hasMore(replica: Replica, one: Moment, other: Moment): boolean {
   const { history, strong } = replica;
-  const counts = ({ node }: { readonly node: NodeId }): boolean => !isOnlyOfJobs(replica, node);
-  for (const ref of commitsBeyond(history, one.frontier, other.frontier)) {
+  const [oneOf, otherOf] = [momentsByNode(replica, one), momentsByNode(replica, other)];
+  const others = plainMomentsOf(other);
+  const shared = commonFrontier(others.map(({ frontier }) => frontier));
+  const hasChange = (node: NodeId, isIn: (moment: Moment) => boolean): boolean =>
+    !isOnlyOfJobs(replica, node) && isIn(oneOf(node)) && !isIn(otherOf(node));
+  for (const ref of commitsBeyond(history, one.frontier, shared)) {
     if (history.record(ref)?.state !== 'live' || isTagCommit(replica, ref)) continue;
-    if ([...nodeOpsInCommits(replica, [ref])].some(counts)) return true;
+    for (const { node } of nodeOpsInCommits(replica, [ref]))
+      if (hasChange(node, ({ frontier }) => includes(frontier, ref))) return true;
   }
-  for (const index of strong.history.commitIndexesAfter(other.strongIndex ?? 0)) {
+  const sharedIndex = Math.min(...others.map(({ strongIndex = 0 }) => strongIndex));
+  for (const index of strong.history.commitIndexesAfter(sharedIndex)) {
     if (index > (one.strongIndex ?? 0)) break;
-    if (strong.history.commit(index).writes.some(counts)) return true;
+    for (const { node } of strong.history.commit(index).writes)
+      if (hasChange(node, ({ strongIndex = 0 }) => index <= strongIndex)) return true;
   }
   return false;
 }

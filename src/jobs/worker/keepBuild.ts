@@ -22,6 +22,7 @@ import {
 import { commitOutputFiles, notKept, type OutputFile } from './outputFiles.js';
 import type { JobFileVersion } from './stateFiles.js';
 import type { WorkerContext } from './workerContext.js';
+import { momentsByNode } from '../../tree/paths/nodeMoments.js';
 
 /** Has the attempt that is about to commit. Jobs with one output take turns, in the order of these writes. */
 export const TURN_FIELD = 'committing';
@@ -78,6 +79,7 @@ export function keepBuild(
 /** Judges what others have put at a job's outputs since its state. */
 class Rivals {
   private readonly state: Moment;
+  private readonly stateOf: (node: NodeId) => Moment;
   private readonly history: BuildHistory;
   private readonly predecessors: readonly LoadedJob[];
   private readonly orders = new Map<string, StateOrder>();
@@ -89,6 +91,7 @@ class Rivals {
     private readonly found: LoadedJob,
   ) {
     this.state = stateOfJob(replica, found);
+    this.stateOf = momentsByNode(replica, this.state);
     this.history = new BuildHistory(replica);
     this.predecessors = [...predecessorsOf(replica, found.job.after).values()];
     // An earlier attempt, and the jobs whose outputs this one has got, give way whatever their state is.
@@ -140,7 +143,7 @@ class Rivals {
   }
 
   private isInState(node: NodeId): boolean {
-    const { replica, state } = this;
+    const [{ replica }, state] = [this, this.stateOf(node)];
     const isChanged = hasOpsBeyond(replica.view.record(node), state.frontier);
     return !isChanged && !replica.strong.history.touches(node, state.strongIndex ?? 0);
   }
@@ -175,8 +178,8 @@ class Rivals {
 
   /** The job with `--at` that has last written the worknode, if that isn't part of this job's state. */
   private builderSince(node: NodeId): LoadedJob | null {
-    const { replica, history, state } = this;
-    if (!hasOpsBeyond(replica.view.record(node), state.frontier)) return null;
+    const { replica, history } = this;
+    if (!hasOpsBeyond(replica.view.record(node), this.stateOf(node).frontier)) return null;
     const write = history.lastWrite(replica, node);
     const builder = write && history.jobOf(write);
     return builder?.job.at == null ? null : builder;
@@ -195,7 +198,7 @@ class Rivals {
 
   /** True if the other job had ended in this job's state, which so has the other's state. */
   private hasEndedBefore({ node, decidedAt }: LoadedJob): boolean {
-    const { replica, state } = this;
+    const [{ replica }, state] = [this, this.stateOf(node)];
     const { created } = replica.view.record(node);
     const ref = created && commitOfStamp(replica.history, created.at);
     const hasEnded = (decidedAt ?? Infinity) <= (state.strongIndex ?? 0);

@@ -9,7 +9,6 @@ export {
   currentStateOf,
   nodeAtFrontier,
   nodeOpsInCommits,
-  possiblyDifferingNodes,
   replicaOf,
   stateAtFrontier,
   stateAtMoment,
@@ -21,5 +20,14 @@ export {
   type Moment,
   type StateAtMoment,
 } from './past.js';
+export { possiblyDifferingNodes } from './differingNodes.js';
+export {
+  combineByPath,
+  momentAtKey,
+  momentOfParts,
+  momentWithAll,
+  plainMomentsOf,
+} from './momentParts.js';
+export { keyOfPath, PATH_KEY, pathOfKey } from './pathKeys.js';
 export { Replay, type ReplayedState } from './replay.js';
 export { hasOpsBeyond } from './pastFold.js';

@@ -3,21 +3,16 @@
  * starts from the current view, and folds a worknode again when somebody reads it and it has changed
  * since. So the past of a file costs as much as that file's ops, whatever else has happened.
  */
+import { getOrInsert } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { isTagOp, type Op } from '../../core/model/op.js';
-import { hasOpsBeyond, OverlayFold, PastFold, PastHistory } from './pastFold.js';
+import { joinStates, type StatePart } from './joinedView.js';
+import { pathOfKey } from './pathKeys.js';
+import { OverlayFold, PastFold, PastHistory } from './pastFold.js';
 import { strongIndexSeenAt } from '../fold/seen.js';
-import {
-  commitsBeyond,
-  countCommitsBeyond,
-  frontierNow,
-  includes,
-  type Frontier,
-} from '../history/frontier.js';
+import { frontierNow, type Frontier } from '../history/frontier.js';
 import type { CommitRef } from '../history/history.js';
-import { nodesEverBelow } from '../index/places.js';
-import { newestOpRefsOfNode } from '../index/touches.js';
 import type { ReplicaState } from '../replicaState.js';
 import { View, type BeforeListing } from '../view.js';
 
@@ -49,6 +44,15 @@ export interface Moment {
   readonly verdicts?: { readonly live: readonly CommitRef[]; readonly dead: readonly CommitRef[] };
   /** Only for a tag: the files that replace purged ones. Oldest first. */
   readonly later?: readonly LaterNodes[];
+  /** Only for a release. Sorted by key, beginning with ''. The other fields then cover all parts. */
+  readonly parts?: readonly MomentPart[];
+}
+
+/** The moment of the files at and below a path, except where another part has a longer path. */
+export interface MomentPart {
+  /** See `keyOfPath`. */
+  readonly key: string;
+  readonly moment: Moment;
 }
 
 /** Worknodes that a moment includes as they were at a later one. */
@@ -64,14 +68,13 @@ export interface StateAtMoment extends EarlierState {
   readonly strongIndex: number;
   /** The worknodes of the commits in `Moment.verdicts`, and those of `Moment.later`. */
   readonly rejudged?: ReadonlySet<NodeId>;
+  /** For a moment with parts. Sorted by path. */
+  readonly parts?: readonly StatePart[];
 }
 
 interface OverlayState extends EarlierState {
   readonly fold: OverlayFold;
 }
-
-/** Reading a commit costs about as much as reading this many records of worknodes. */
-const RECORDS_PER_COMMIT = 4;
 
 /** The view at a moment. All commits made here must be flushed first. */
 export function stateAtMoment(replica: ReplicaState, moment: Moment): Promise<StateAtMoment> {
@@ -80,7 +83,25 @@ export function stateAtMoment(replica: ReplicaState, moment: Moment): Promise<St
 
 /** Like `stateAtMoment`, but Ctrl-C has to wait for it. */
 export function stateAtMomentSync(replica: ReplicaState, moment: Moment): StateAtMoment {
-  return stateAtFrontier(replica, moment.frontier, strongIndexAt(replica, moment), moment);
+  const [{ frontier }, strongIndex] = [moment, strongIndexAt(replica, moment)];
+  if (moment.parts === undefined) return stateAtFrontier(replica, frontier, strongIndex, moment);
+  const parts = openParts(replica, moment.parts);
+  const joined = joinStates(replica, historyAt(replica, frontier), parts);
+  return { source: replica, ...joined, frontier, strongIndex, parts };
+}
+
+/** Drops a part at whose path no part has anything, as after a purge. */
+function openParts(replica: ReplicaState, parts: readonly MomentPart[]): readonly StatePart[] {
+  const states = new Map<Moment, StateAtMoment>();
+  for (const { moment } of parts)
+    getOrInsert(states, moment, () => stateAtMomentSync(replica, moment));
+  const views = [replica, ...states.values()].map(({ view }) => view);
+  return parts
+    .flatMap(({ key, moment }) => {
+      const path = pathOfKey(key, views);
+      return path === null ? [] : { path, state: states.get(moment)! };
+    })
+    .sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 /** Returns the worknodes that must be folded again. */
@@ -107,59 +128,6 @@ export function strongIndexAt({ strong, history }: ReplicaState, moment: Moment)
 export function currentStateOf(source: ReplicaState): StateAtMoment {
   const { view, fold, history, strong } = source;
   return { source, view, fold, frontier: frontierNow(history), strongIndex: strong.index };
-}
-
-/**
- * Worknodes that commits or entries between two moments have changed. May leave out those that aren't
- * at or below `paths` at either moment. Reads the commits or the worknodes, whichever costs less.
- */
-export function possiblyDifferingNodes(
-  replica: ReplicaState,
-  a: StateAtMoment,
-  b: StateAtMoment,
-  paths: readonly string[] = [''],
-): ReadonlySet<NodeId> {
-  const { history, strong, tables, view } = replica;
-  const after = Math.min(a.strongIndex, b.strongIndex);
-  const upTo = Math.max(a.strongIndex, b.strongIndex);
-  const commits =
-    countCommitsBeyond(history, a.frontier, b.frontier) +
-    countCommitsBeyond(history, b.frontier, a.frontier);
-  const tops = paths.flatMap((path) =>
-    path === '' ? view.root : [a, b].flatMap((state) => state.view.entry(path)?.united ?? []),
-  );
-  const candidates: NodeId[] = [];
-  const rejudged = [a, b].flatMap((state) => [...(state.rejudged ?? [])]);
-  for (const node of nodesEverBelow(tables, tops, (one) => view.typeOf(one) === 'folder')) {
-    if (candidates.push(node) <= RECORDS_PER_COMMIT * (commits + upTo - after)) continue;
-    const touched = nodesChangedBetween(replica, a.frontier, b.frontier);
-    return new Set([...touched, ...rejudged, ...strong.history.nodesBetween(after, upTo)]);
-  }
-  const isChanged = (node: NodeId): boolean =>
-    hasOpBetween(replica, node, a.frontier, b.frontier) ||
-    (view.record(node).strong !== null && strong.history.touches(node, after, upTo));
-  return new Set([...candidates.filter(isChanged), ...rejudged]);
-}
-
-function hasOpBetween(replica: ReplicaState, node: NodeId, a: Frontier, b: Frontier): boolean {
-  const record = replica.fold.node(node);
-  const [isBeyondA, isBeyondB] = [hasOpsBeyond(record, a), hasOpsBeyond(record, b)];
-  if (!isBeyondA || !isBeyondB) return isBeyondA || isBeyondB;
-  for (const { log, seq } of newestOpRefsOfNode(replica.tables, node)) {
-    const ref = { log: replica.history.logOfNumber(log), seq };
-    if (includes(a, ref) !== includes(b, ref)) return true;
-  }
-  return false;
-}
-
-/** Worknodes changed by commits that only one of two frontiers includes. */
-function nodesChangedBetween(replica: ReplicaState, a: Frontier, b: Frontier): ReadonlySet<NodeId> {
-  const touched = new Set<NodeId>();
-  for (const [from, to] of [[a, b] as const, [b, a] as const]) {
-    for (const { node } of nodeOpsInCommits(replica, commitsBeyond(replica.history, from, to)))
-      touched.add(node);
-  }
-  return touched;
 }
 
 /** Leaves out the moves of tags, which change no worknode. */

@@ -33,4 +33,5 @@ export {
 } from './moves.js';
 export { forgottenServers, type ForgottenServer } from './forgottenServers.js';
 export { keepingOrders } from './keptFiles.js';
-export { describeMoment, momentOfState } from './taggedMoment.js';
+export { hasParts, partKeysOf, withPathsOf } from './parts.js';
+export { describeMoment, hasChangedVerdicts, momentOfState } from './taggedMoment.js';

@@ -20,10 +20,20 @@ import type { ReplicaState } from '../replicaState.js';
 import type { StoredMoment, TaggedHead, VoidRange } from './format.js';
 import { replacementsIn } from './keptFiles.js';
 import { isTagCommit } from './moves.js';
+import { hasParts, partsOfState, storeParts } from './parts.js';
+import { momentOfParts, plainMomentsOf } from '../past/momentParts.js';
+import { getOrInsert } from '../../core/collections.js';
 
 /** The moment must be one of today's verdicts. Throws `invalid` if this copy can't read all of it. */
 export function describeMoment(replica: ReplicaState, moment: Moment): StoredMoment {
   const { history, purges } = replica;
+  if (moment.parts !== undefined) {
+    const parts = moment.parts.map(({ key, moment: at }) => ({
+      key,
+      moment: describeMoment(replica, at),
+    }));
+    return storeParts(parts, purges.all.length);
+  }
   requireReadable(history, moment.frontier, 'this state');
   return {
     heads: history.newestOf(moment.frontier).map((at) => ({ ...at, salt: saltOf(replica, at) })),
@@ -35,6 +45,21 @@ export function describeMoment(replica: ReplicaState, moment: Moment): StoredMom
 
 /** `what` names the state in errors. Throws `not_found` while a commit or an entry is missing. */
 export function momentOfState(replica: ReplicaState, state: StoredMoment, what: string): Moment {
+  if (!hasParts(state)) return plainMomentOf(replica, state, what);
+  const moments = new Map<StoredMoment, Moment>();
+  const parts = partsOfState(state).map(({ key, moment }) => ({
+    key,
+    moment: getOrInsert(moments, moment, () => plainMomentOf(replica, moment, what)),
+  }));
+  return momentOfParts(replica, parts);
+}
+
+/** Whether a revocation or a repair has changed the verdict on a commit of a tagged state. */
+export function hasChangedVerdicts(moment: Moment): boolean {
+  return plainMomentsOf(moment).some(({ verdicts }) => verdicts !== undefined);
+}
+
+function plainMomentOf(replica: ReplicaState, state: StoredMoment, what: string): Moment {
   const { history, strong } = replica;
   const frontier = new Map<LogId, number>();
   let time = 0n;

@@ -78,7 +78,10 @@ const FIELDS = {
 };
 const BODY = record('report', FIELDS);
 
-export type ServerReport = Decoded<typeof BODY>;
+export interface ServerReport extends Decoded<typeof BODY> {
+  /** Follows `differs`. Absent for a server with 0.9.0, which can't show a release that has parts. */
+  readonly readsParts?: true;
+}
 
 export interface SignedReport extends ServerReport {
   /** The body, followed by the signature. */
@@ -115,8 +118,15 @@ export function decodeReport(bytes: Uint8Array): SignedReport | null {
   return orNull(() => {
     const parts = asArray(decodeCanonical(bytes.subarray(0, -SIGNATURE_BYTES)), 'report');
     // A later version may append fields. The copy keeps the rest of a frame from staying in memory.
-    const known = BODY.decode(parts.slice(0, Object.keys(FIELDS).length));
-    return { ...known, bytes: Uint8Array.from(bytes) };
+    const { length } = Object.keys(FIELDS);
+    const { differs, ...known } = BODY.decode(parts.slice(0, length));
+    const readsParts = length < parts.length && parts[length] === flag.encode(true);
+    return {
+      ...known,
+      ...(differs && { differs }),
+      ...(readsParts && { readsParts }),
+      bytes: Uint8Array.from(bytes),
+    };
   });
 }
 
@@ -126,7 +136,9 @@ export function isSignedByServer(ws: WorkspaceId, { device, bytes }: SignedRepor
 }
 
 function encodeBody(report: ServerReport): Uint8Array {
-  return encodeCanonical(BODY.encode(report));
+  if (report.readsParts !== true) return encodeCanonical(BODY.encode(report));
+  const known = BODY.encode({ ...report, differs: report.differs ?? false });
+  return encodeCanonical([...known, flag.encode(true)]);
 }
 
 function hashToSign(ws: WorkspaceId, body: Uint8Array): Uint8Array {

@@ -18,6 +18,7 @@ import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { followedTagName } from '../../repo/config/api.js';
 import {
   currentStateOf,
+  plainMomentsOf,
   possiblyDifferingNodes,
   stateAtMomentSync,
   type Moment,
@@ -159,8 +160,13 @@ export class FollowedTag {
 }
 
 /** All from which the tagged files are computed, besides the commits, which don't change. */
-function basisOfCheck(key: string, { frontier, strongIndex, verdicts }: Moment): string {
-  const parts = [VERSION, key, [...frontier], strongIndex, verdicts];
+function basisOfCheck(key: string, moment: Moment): string {
+  const moments = plainMomentsOf(moment).map(({ frontier, strongIndex, verdicts }) => [
+    [...frontier],
+    strongIndex,
+    verdicts,
+  ]);
+  const parts = [VERSION, key, ...moments];
   return toHex(sha256(utf8(JSON.stringify(parts))));
 }
 

@@ -2,23 +2,39 @@
 import { parseJson } from '../../core/encoding/json.js';
 import type { Replica } from '../../repo/replica.js';
 import { movesOfTag, type TagMove } from '../../repo/tags/api.js';
+import { keyOfPath, PATH_KEY } from '../../repo/past/api.js';
 
-const BUILD_NAME = /^[^\p{C}]{1,100}$/u;
+export const BUILD_NAME_CHARS_MAX = 100;
+const BUILD_NAME = new RegExp(`^[^\\p{C}]{1,${BUILD_NAME_CHARS_MAX}}$`, 'u');
 
 /** The last line of a move's message begins like this. JSON follows. */
 const RECORD_MARK = 'wn-deploy: ';
+
+/** The file whose claim gives a job its turn. */
+export const LOCK_FILE = 'deploy.md';
+/** No build can go there. With '', an undo by 0.9.0 would take the whole workspace back. */
+export const NO_FOLDER = LOCK_FILE;
 
 interface RecordOfRun {
   /** Random digits that tell the runs of `wn deploy` apart, also those of one build. */
   readonly run: string;
   /** The last one is production. */
   readonly tags: readonly string[];
+  /** The build that the move takes back, if `wn deploy --undo` has made it. */
+  readonly undoes?: string;
 }
 
 export interface ReleaseRecord extends RecordOfRun {
   readonly step: 'release';
   readonly build: string;
+  /** `NO_FOLDER` for a release without a build's folder. */
   readonly folder: string;
+  /** The other folders of a promoted build. */
+  readonly folders?: readonly string[];
+  /** The keys of the other paths that the release has taken. */
+  readonly with?: readonly string[];
+  /** The tag on which this build had passed before. */
+  readonly from?: string;
   /** The id of the state that an undo of this build returns to. Null for a first release. */
   readonly before: string | null;
 }
@@ -54,14 +70,32 @@ export function recordOfMove(replica: Replica, move: TagMove | undefined): MoveR
   const record = parseJson(line.slice(RECORD_MARK.length)) as MoveRecord | null;
   if (!Array.isArray(record?.tags) || !(record.build === null || isBuildName(record.build)))
     return null;
-  return record.step !== 'release' || typeof record.folder === 'string' ? record : null;
+  if (record.step !== 'release') return record;
+  const { folder, folders = [], with: keys = [] } = record;
+  const isText = (value: unknown): value is string => typeof value === 'string';
+  const fits =
+    [folders, keys].every(Array.isArray) &&
+    [folder, ...folders].every(isText) &&
+    keys.every((key) => isText(key) && PATH_KEY.test(key));
+  return fits ? record : null;
 }
 
-/** The folder that the tag's newest move has released, or has taken back. Null after a move by hand. */
-export function releasedFolder(replica: Replica, tag: string): string | null {
+export type ReleasedPaths = Pick<ReleaseRecord, 'folder' | 'folders' | 'with'>;
+
+export function foldersOfRelease({ folder, folders = [] }: ReleasedPaths): readonly string[] {
+  return folder === NO_FOLDER ? [] : [folder, ...folders];
+}
+
+/** The keys of all paths that a release has taken. */
+export function keysOfRelease(release: ReleasedPaths): readonly string[] {
+  return [...foldersOfRelease(release).map(keyOfPath), ...(release.with ?? [])];
+}
+
+/** What the tag's newest move has released, or has taken back. Null after a move by hand. */
+export function lastRelease(replica: Replica, tag: string): ReleaseRecord | null {
   for (const move of movesOfTag(replica, tag)) {
     const record = recordOfMove(replica, move);
-    if (record?.step !== 'return') return record?.step === 'release' ? record.folder : null;
+    if (record?.step !== 'return') return record?.step === 'release' ? record : null;
   }
   return null;
 }

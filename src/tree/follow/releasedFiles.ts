@@ -14,15 +14,16 @@ import { isUpToDate } from '../write/upToDate.js';
 import { whyLinkIsUnwritten } from '../write/unwrittenLinks.js';
 import { unsyncedAfterWriting } from '../write/withheld.js';
 import type { FollowedTag } from './followedTag.js';
-import { releasedFolder } from './moveRecord.js';
+import { keysOfRelease, lastRelease } from './moveRecord.js';
 import type { WrittenMove } from './writtenMove.js';
+import { pathOfKey } from '../../repo/past/api.js';
 
 export class ReleasedFiles {
   private constructor(
     /** Its replica shows the tagged state. */
     private readonly input: WritePlanInput,
     /** Null after a move by hand, which releases all files, and repairs none. */
-    private readonly folder: string | null,
+    private readonly tops: readonly string[] | null,
   ) {}
 
   /**
@@ -37,14 +38,18 @@ export class ReleasedFiles {
     const { config } = input.replica;
     if (last?.result === 'whole' && last.differs !== true) return null;
     if (followed.name === null || settingOf(config, 'publish.link') !== '') return null;
-    return new ReleasedFiles(input, releasedFolder(followed.replica, followed.name));
+    const release = lastRelease(followed.replica, followed.name);
+    // With `--with .`, a note that somebody has edited on a server must not fail the release.
+    const tops =
+      release &&
+      keysOfRelease(release).flatMap((key) => pathOfKey(key, [input.replica.view]) || []);
+    return new ReleasedFiles(input, tops);
   }
 
   /** The worknodes of the release that the disk lacks, or has in another form. Added files don't count. */
   differing(): readonly NodeId[] {
-    const { input, folder } = this;
+    const { input, tops } = this;
     const { replica, dir, state } = input;
-    if (folder !== null && replica.view.entry(folder)?.type !== 'folder') return [];
     const omitted = new OmittedFolders(replica);
     const isUnsynced = unsyncedAfterWriting(input);
     const isOnDisk = (entry: ViewEntry): boolean => {
@@ -57,15 +62,17 @@ export class ReleasedFiles {
     const counts = (entry: ViewEntry): boolean =>
       !omitted.has(entry) &&
       whyLinkIsUnwritten(replica, dir, entry, null) === null &&
-      (folder !== null || !isUnsynced(entry));
-    return [...replica.view.walk(folder ?? '')].flatMap((entry) =>
-      counts(entry) && !isOnDisk(entry) ? entry.node : [],
-    );
+      (tops !== null || !isUnsynced(entry));
+    const entries = (tops ?? ['']).flatMap((top) => {
+      const entry = replica.view.entry(top);
+      return entry !== null && entry.type !== 'folder' ? entry : [...replica.view.walk(top)];
+    });
+    return entries.flatMap((entry) => (counts(entry) && !isOnDisk(entry) ? entry.node : []));
   }
 
   /** Of the differing worknodes, what `putAside` may take so that an update writes them again. */
   repairable(nodes: readonly NodeId[]): EditsInTheWay | null {
-    if (this.folder === null || nodes.length === 0) return null;
+    if (this.tops === null || nodes.length === 0) return null;
     const found = findEditsInTheWay(this.input, undefined, nodes);
     if (putsEditsAside(this.input.replica)) return found;
     const missing = [...found.missing].filter(({ path }) => !isAtOrBelow(path, found.foreign));

@@ -90,13 +90,13 @@ export function missingBlobs({ view }: FoldedState): readonly BlobRef[] {
 export function hasLostPurgedFiles(
   { purges, index, history, strong }: ReplicaState,
   tagged: TagState,
-  { frontier }: Pick<Moment, 'frontier'>,
+  { frontier, strongIndex }: Pick<StateAtMoment, 'frontier' | 'strongIndex'>,
 ): boolean {
   const nodes = purges.all.slice(tagged.purges).flatMap(({ targets }) => targets.nodes);
   return nodes.some((node) => {
     const first = index.oldestOpRef(node);
     if (first && includes(frontier, { log: history.logOfNumber(first.log), seq: first.seq }))
       return true;
-    return strong.history.touches(node, 0, tagged.entry?.index ?? 0);
+    return strong.history.touches(node, 0, strongIndex);
   });
 }

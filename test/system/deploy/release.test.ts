@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
+import { parse } from 'yaml';
 import { eventually } from '../../support/anchor.js';
 import { skip } from '../../support/skip.js';
 import { WAIT_MS } from '../support/ciJob.js';
@@ -11,7 +12,7 @@ import { blockWith, CI_PAGE } from '../support/ciRecipes.js';
 import { NginxFleet } from '../support/nginxFleet.js';
 import { whyNoNginx } from '../support/webServer.js';
 
-const RELEASE = blockWith(CI_PAGE, 'exec wn deploy dist');
+const RELEASE = blockWith(CI_PAGE, 'exec wn deploy dist --to site --build "$BUILD"');
 const UNDO = /^wn deploy --undo .*/m.exec(CI_PAGE)![0].replace(/\d+/, '"$BUILD"');
 
 /** Passes once the first server of the tag answers with the build. */
@@ -102,8 +103,36 @@ describe('wn deploy, with nginx', function () {
     }
   });
 
+  it('runs the workflow with a canary, an approval and a hot fix', async () => {
+    const { jobs } = parse(blockWith(CI_PAGE, 'name: release'));
+    const runJob = (name: string, number: number) => {
+      const runner = `runner${++runners}`;
+      fleet.writeBuild(`${runner}/source`, number);
+      fleet.write(`${runner}/build.sh`, '#!/bin/sh\nmv source dist');
+      fleet.write(`${runner}/smoke.sh`, SMOKE_TEST);
+      const variables = `export GITHUB_RUN_NUMBER=${number} FIX=conf/auth.conf`;
+      return fleet.run(runner, job(number, `${variables}\n${jobs[name].steps.at(-1).run}`));
+    };
+    const setting = (server: string) =>
+      fs.readFileSync(fleet.path(`${server}/srv/live/conf/auth.conf`), 'utf8');
+    await runJob('canary', 7);
+    await fleet.serves(7, ['canary']);
+    await fleet.serves(1, ['web1']);
+    fleet.write('desk/site/conf/auth.conf', 'deny all');
+    fleet.write('desk/site/conf/trial.conf', 'allow all');
+    await fleet.run('desk', 'cd site; wn sync -m settings');
+    await runJob('hot-fix', 8);
+    await runJob('live', 7);
+    await fleet.serves(7);
+    await runJob('canary', 9);
+    for (const server of ['canary', 'web1']) {
+      assert.equal(setting(server), 'deny all');
+      assert.deepEqual(fs.readdirSync(fleet.path(`${server}/srv/live/conf`)), ['auth.conf']);
+    }
+  });
+
   it('has never served a mix of two builds', () => {
     assert.ok(fleet.answers.has('1 1') && fleet.answers.has('2 2'));
-    for (const answer of fleet.answers) assert.match(answer, /^([0-356]) \1$/);
+    for (const answer of fleet.answers) assert.match(answer, /^([0-35-79]) \1$/);
   });
 });

@@ -27,7 +27,7 @@ export const CI_PAGE = guidePage('ci.md').replace(/(?<=^```console\n).*?(?=^```$
     .flatMap(({ line }) => (OWN_SET_UP.test(line) ? [] : `${line}\n`))
     .join(''),
 );
-export const GITHUB_WORKFLOW = blockWith(CI_PAGE, 'runs-on:');
+export const GITHUB_WORKFLOW = blockWith(CI_PAGE, 'name: deploy');
 export const GITHUB_JOB: { env: JobStep['env']; steps: Step[] } =
   parse(GITHUB_WORKFLOW).jobs.deploy;
 

@@ -7,6 +7,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { Seeded } from '../../sim/random.js';
 import { rounds, SEED } from '../../support/seed.js';
+import { filesOn } from '../folders/devices.js';
 import { inWorld } from '../load.js';
 import type { SimCommand, SimMachine, SimWorld } from '../world.js';
 import { startSite } from './site.js';
@@ -248,6 +249,146 @@ describe('wn deploy exits with 0 only if the servers have the build’s files', 
 
   it('and meets each kind of change and job', () => {
     const wanted = ['exit 0', 'exit 3', 'edit with aside', 'delete with keep', 'undo after 2 jobs'];
+    assert.deepEqual(
+      wanted.filter((each) => !seen.has(each)),
+      [],
+    );
+  });
+});
+
+type Files = Record<string, string>;
+
+const isIn = (path: string, tops: string[]): boolean =>
+  tops.some((top) => path === top || path.startsWith(`${top}/`));
+
+/** `base`, with the files at `tops` from `source`. */
+function withPaths(base: Files, source: Files, tops: string[]): Files {
+  return Object.fromEntries([
+    ...Object.entries(base).filter(([path]) => !isIn(path, tops)),
+    ...Object.entries(source).filter(([path]) => isIn(path, tops)),
+  ]);
+}
+
+/** Colleagues commit trials and conflicts, while jobs release two folders, promote, fix and undo. */
+async function releaseBesideColleagues(world: SimWorld, random: Seeded, seen: Set<string>) {
+  const site = await startSite(world, 1);
+  const [{ desk }, ben] = [site, world.machine('ben')];
+  const SETTINGS = ['conf/a.conf', 'conf/b.conf', 'conf/deep/c.conf'];
+  for (const path of [...SETTINGS, 'notes/plan.md']) desk.write(path, 'start\n');
+  await desk.ok('commit');
+  for (const tag of TAGS) await desk.ok('tag', '--force', tag);
+  await desk.ok('invite', '--act', 'write', '--out', join(world.root, 'ben.ticket'));
+  await desk.ok('sync');
+  await ben.ok('join', join(world.root, 'ben.ticket'), '.');
+  const link = join(world.root, 'published');
+  const servers = {
+    canary: await site.addServer('web0', { settings: ['receive.tag=canary'] }),
+    live: await site.addServer('web1', { settings: [`publish.link=${link}`] }),
+  };
+  for (const web of Object.values(servers)) web.start('sync', '--follow');
+  const filesIn = (folder: string): Files => {
+    const { 'deploy.md': _lock, ...files } = filesOn({ folder });
+    return files;
+  };
+  const wanted = { canary: filesIn(desk.folder), live: filesIn(desk.folder) };
+  /** What each release has given to live, and has replaced there. */
+  const history: { name: string; tops: string[]; before: Files; after: Files }[] = [];
+  const toLive = (name: string, source: Files, tops: string[]): void => {
+    const before = wanted.live;
+    wanted.live = withPaths(before, source, tops);
+    history.push({ name, tops, before, after: wanted.live });
+  };
+  let jobs = 0;
+  const deploy = async (tags: string[], files: Files, ...words: string[]) => {
+    const runner = world.machine(`runner${jobs++}`);
+    for (const [path, text] of Object.entries(files)) runner.write(`dist/${path}`, text);
+    const flags = [...tags.flatMap((tag) => ['--tag', tag]), '--ticket', site.ticket];
+    const { exit, failure } = await runner.run('deploy', ...words, ...flags, '--wait', '20s');
+    return { exit, about: `wn deploy ${words.join(' ')} to ${tags.join()}: ${failure?.message}` };
+  };
+  for (let step = 1; step <= 12; step++) {
+    await desk.run('sync');
+    await ben.run('sync');
+    const [setting, name] = [random.pick(SETTINGS), `${step}`];
+    if (desk.has(setting) && random.int(0, 3) === 0) desk.remove(setting);
+    else desk.write(setting, `trial ${step}\n`);
+    for (const each of [desk, ben]) each.write('notes/plan.md', `${each.name} ${step}\n`);
+    for (const each of [desk, ben, desk]) await each.run('sync', '-m', `step ${step}`);
+    if ((await desk.ok('conflicts')).total > 0) seen.add('conflict');
+    const kind = random.pick(['build', 'build', 'promotion', 'hot fix', 'failure', 'undo']);
+    const folder = random.pick(['site', 'docs']);
+    const files = filesOfBuild(step);
+    const built = Object.entries(files).map(([path, text]) => [`${folder}/${path}`, text]);
+    const source = withPaths(filesIn(desk.folder), Object.fromEntries(built), [folder]);
+    const others = random.pick([[], [setting]]);
+    const words = [
+      'dist',
+      '--to',
+      folder,
+      '--build',
+      name,
+      ...others.flatMap((each) => ['--with', each]),
+    ];
+    const tops = [folder, ...others];
+    let ending = { exit: 0, about: '' };
+    let exit = 0;
+    if (kind === 'build') {
+      ending = await deploy(TAGS, files, ...words);
+      toLive(name, source, tops);
+      wanted.canary = wanted.live;
+    } else if (kind === 'hot fix') {
+      ending = await deploy(TAGS, {}, '--with', setting, '--build', name);
+      toLive(name, source, [setting]);
+      wanted.canary = wanted.live;
+    } else if (kind === 'promotion') {
+      assert.equal((await deploy(['canary'], files, ...words)).exit, 0);
+      wanted.canary = withPaths(wanted.canary, source, tops);
+      desk.write(setting, `after ${step}\n`);
+      await desk.run('sync', '-m', 'after the canary');
+      ending = await deploy(['live'], {}, '--build', name);
+      toLive(name, source, tops);
+    } else if (kind === 'failure') {
+      [ending, exit] = [await deploy(TAGS, files, ...words, '--test', 'false'), 3];
+      wanted.canary = wanted.live;
+    } else if (history.length > 0) {
+      const at = random.int(Math.max(0, history.length - 3), history.length - 1);
+      const undone = history[at]!;
+      const isReplaced = history
+        .slice(at + 1)
+        .some((later) => later.tops.some((top) => isIn(top, undone.tops)));
+      ending = await deploy(TAGS, {}, '--undo', undone.name);
+      if (isReplaced) exit = 14;
+      else {
+        seen.add(at === history.length - 1 ? 'undo' : 'undo of an earlier build');
+        history.splice(at, 1);
+        for (const tag of TAGS) wanted[tag] = withPaths(wanted[tag], undone.before, undone.tops);
+      }
+    }
+    seen.add(kind === 'undo' ? `undo with ${exit}` : kind);
+    assert.equal(ending.exit, exit, ending.about);
+    assert.deepEqual(filesIn(servers.canary.folder), wanted.canary, ending.about);
+    for (const shown of [servers.live.folder, fs.realpathSync(link)])
+      assert.deepEqual(filesIn(shown), wanted.live, ending.about);
+  }
+}
+
+describe('each server has, for each path, what the last good release of that path gave it,', () => {
+  const seen = new Set<string>();
+
+  for (let seed = SEED; seed < SEED + rounds(24, 3); seed++) {
+    it(`with seed ${seed}`, () =>
+      inWorld((world) => releaseBesideColleagues(world, new Seeded(seed), seen), { seed }));
+  }
+
+  it('and meets each kind of release', () => {
+    const wanted = [
+      'conflict',
+      'build',
+      'promotion',
+      'hot fix',
+      'failure',
+      'undo of an earlier build',
+    ];
     assert.deepEqual(
       wanted.filter((each) => !seen.has(each)),
       [],

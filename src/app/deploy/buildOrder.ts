@@ -1,0 +1,117 @@
+/** Refuses a release that would take production back: to a lower number, past a hot fix, or past an undo. */
+import { WnError } from '../../core/errors.js';
+import { pathForShell } from '../../core/hints/commandLine.js';
+import { firstFew } from '../../core/text/firstFew.js';
+import { keyOfPath } from '../../repo/past/api.js';
+import type { StoredMoment } from '../../repo/tags/api.js';
+import { foldersOfRelease, type ReleasedPaths } from '../../tree/follow/moveRecord.js';
+import { changedPaths, changesFile, type PathChange } from '../../tree/history/changedPaths.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+import { PATHS_NAMED_MAX, type Deployment } from './deployment.js';
+import { openState } from './mix.js';
+import { labelOfRelease } from './releases.js';
+import type { NodeId } from '../../core/model/ids.js';
+
+const NUMBERS = /^v?\d+(?:\.\d+)*$/;
+
+/** Projects may share a counter, so only the builds of one folder have an order. */
+export async function refuseOvertaken(
+  deployment: Deployment,
+  name: string,
+  folder: string,
+): Promise<void> {
+  const { production } = deployment.releases;
+  const newest = deployment.releases.lastGoodIn(folder)?.build ?? null;
+  if (newest === null || newest === name) return;
+  if (![name, newest].every((each) => NUMBERS.test(each))) {
+    return deployment.report(
+      `${production} has build ${newest}; wn compares only numbers, so it hasn’t checked that ${name} is newer`,
+    );
+  }
+  if (!isHigher(newest, name)) return;
+  throw new WnError('conflict', `${production} has build ${newest}, which is newer than ${name}`, {
+    safe: `build ${name} wasn’t released`,
+    hint: 'to release these files anyway, give them a higher number',
+    details: { reason: 'overtaken' },
+  });
+}
+
+function isHigher(one: string, other: string): boolean {
+  const [a, b] = [one, other].map((name) => name.replace('v', '').split('.').map(BigInt));
+  const at = a!.findIndex((number, place) => number !== (b![place] ?? 0n));
+  return at >= 0 && a![at]! > (b![at] ?? 0n);
+}
+
+/** For a build that has passed before. `taken` is what it would change in production. */
+export function refuseLateApproval(
+  { releases, replica }: Deployment,
+  name: string,
+  passedAt: bigint,
+  taken: readonly PathChange[],
+): void {
+  const paths = new Set(taken.filter(changesFile).map(({ path }) => path));
+  for (const later of paths.size === 0 ? [] : releases.inForce()) {
+    const { build, record, previous } = later;
+    if (later.madeAt < passedAt) return;
+    // Two builds that wait for their approvals may get them in turn.
+    const [first] = record?.from === undefined ? [] : releases.passed(record.build).toReversed();
+    if (build === name || previous === null || (first && first.move.hlc < passedAt)) continue;
+    const [before, after] = [previous, later].map(({ move }) => openState(replica, move.state));
+    const lost = changedPaths(before!, after!)
+      .filter((change) => changesFile(change) && paths.has(change.path))
+      .map(({ path }) => path);
+    if (lost.length === 0) continue;
+    const what = `${labelOfRelease(later)} has changed ${firstFew(lost, PATHS_NAMED_MAX)}`;
+    throw new WnError('conflict', `since build ${name} passed, ${what} in ${releases.production}`, {
+      safe: `build ${name} wasn’t released, because it would take that back`,
+      hint: 'release a new build that has those changes',
+      details: { reason: 'overtaken' },
+    });
+  }
+}
+
+/** An undo leaves the files of `--with` edited in the workspace, so the next build would ship them again. */
+export function refuseUndoneVersions(
+  { releases, replica }: Deployment,
+  release: ReleasedPaths,
+  source: StoredMoment,
+  taken: readonly PathChange[],
+): void {
+  const { with: keys = [] } = release;
+  const unnamed = taken.filter(
+    (change) =>
+      changesFile(change) &&
+      !matchesPathFilter(change.path, foldersOfRelease(release)) &&
+      !keys.includes(keyOfPath(change.path)),
+  );
+  if (unnamed.length === 0 || keys.includes('')) return;
+  const under = unnamed.map(({ path }) => path);
+  const now = openState(replica, source);
+  for (const { build, from, to } of releases.undos()) {
+    const undone = openState(replica, from);
+    const takenBack = new Set(
+      changedPaths(undone, openState(replica, to), under)
+        .filter(changesFile)
+        .map(({ path }) => path),
+    );
+    if (!under.some((path) => takenBack.has(path))) continue;
+    const edited = new Set(changedPaths(undone, now, under).map(({ path }) => path));
+    // Somebody may have changed a file, and then have chosen that version again.
+    const isTouched = (node: NodeId): boolean =>
+      undone.view.record(node).updated !== now.view.record(node).updated;
+    const again = unnamed.flatMap(({ path, after }) =>
+      takenBack.has(path) && !edited.has(path) && !(after && isTouched(after.node)) ? path : [],
+    );
+    if (again.length === 0) continue;
+    const flags = again.slice(0, PATHS_NAMED_MAX).map((path) => `--with ${pathForShell(path)}`);
+    throw new WnError(
+      'conflict',
+      `the undo of build ${build} has taken back this version of ${firstFew(again, PATHS_NAMED_MAX)}`,
+      {
+        safe: 'nothing was changed',
+        hint: `correct it in the workspace; to release it as it is with a new build, add from the workspace’s top: ${flags.join(' ')}`,
+        details: { reason: 'undone' },
+      },
+    );
+  }
+}

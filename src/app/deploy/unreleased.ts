@@ -1,0 +1,54 @@
+/** Sums up the files in which a release differs from the workspace, or from another release. */
+import { Counts } from '../../core/counts.js';
+import { JOBS_FOLDER } from '../../core/model/jobFiles.js';
+import { firstFew } from '../../core/text/firstFew.js';
+import { LOCK_FILE } from '../../tree/follow/moveRecord.js';
+import { changesFile, type PathChange } from '../../tree/history/changedPaths.js';
+import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
+
+const PATHS_NAMED_MAX = 20;
+const FOLDERS_NAMED_MAX = 10;
+
+export interface FileDifferences {
+  readonly changed: readonly string[];
+  readonly deleted: readonly string[];
+  /** The top folder is ''. */
+  readonly added: readonly { readonly folder: string; readonly files: number }[];
+}
+
+/** The first release makes this file itself. It is no reason for a warning, nor for parts. */
+export function isNewLockFile({ path, before }: PathChange): boolean {
+  return path === LOCK_FILE && before === null;
+}
+
+/** Null if no file differs outside of `jobs/`. */
+export function sumUp(changes: readonly PathChange[]): FileDifferences | null {
+  const files = changes.filter(
+    (change) =>
+      changesFile(change) &&
+      !isNewLockFile(change) &&
+      !matchesPathFilter(change.path, [JOBS_FOLDER]),
+  );
+  if (files.length === 0) return null;
+  const pathsOf = (test: (change: PathChange) => boolean): readonly string[] =>
+    files.filter(test).map(({ path }) => path);
+  const folders = pathsOf(({ before }) => before === null).map(parentPath);
+  const counts = new Counts().addAll(folders);
+  return {
+    changed: pathsOf(({ before, after }) => before !== null && after !== null),
+    deleted: pathsOf(({ after }) => after === null),
+    added: [...new Set(folders)].sort().map((folder) => ({ folder, files: counts.of(folder) })),
+  };
+}
+
+/** Such as `changed auth.conf; deleted old.conf; new files: 2 in notes`. */
+export function differencesText({ changed, deleted, added }: FileDifferences): string {
+  const counts = added.map(({ folder, files }) => `${files} in ${folder || 'the top folder'}`);
+  return [
+    changed.length === 0 ? [] : `changed ${firstFew(changed, PATHS_NAMED_MAX)}`,
+    deleted.length === 0 ? [] : `deleted ${firstFew(deleted, PATHS_NAMED_MAX)}`,
+    counts.length === 0 ? [] : `new files: ${firstFew(counts, FOLDERS_NAMED_MAX)}`,
+  ]
+    .flat()
+    .join('; ');
+}
