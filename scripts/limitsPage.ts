@@ -190,6 +190,12 @@ export const OTHER_SECTIONS: readonly Section[] = [
       ['JOB_MESSAGE_CHARS_MAX', 'a question, or the reason of a failure', 'its start is kept'],
       ['JOB_OUTPUT_HEAD_MAX', 'characters kept from the start of a job’s output'],
       ['JOB_OUTPUT_TAIL_MAX', 'characters kept from its end'],
+      [
+        'JOB_FAILED_OUTPUT_BYTES_MAX',
+        'the changed output files of a failed job',
+        'the smallest are kept',
+      ],
+      ['JOB_FAILED_OUTPUT_FILES_MAX', 'their number', 'the smallest are kept'],
       ['JOB_MODULE_BYTES_MAX', 'a WebAssembly module'],
       ['MODULE_MEMORY_PAGES_MAX', 'its memory, in pages of 64 KiB'],
       ['MODULE_FILES_MAX', 'its input files; its output files'],

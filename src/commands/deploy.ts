@@ -4,7 +4,6 @@ import { tokenFromFlagOrEnv, tokenInWorkspace } from '../app/claims/token.js';
 import { Build } from '../app/deploy/build.js';
 import { tagsText, type DeployOptions, type DeployResult } from '../app/deploy/deployment.js';
 import { releaseBuild } from '../app/deploy/release.js';
-import { finishTagOf } from '../app/deploy/releases.js';
 import { undoBuild } from '../app/deploy/undo.js';
 import { checkTagName } from '../app/history/tagStates.js';
 import { requireRightToTag, runnerOfTicket } from '../app/runner/identity.js';
@@ -19,11 +18,12 @@ import { asTyped, corrected, wn } from '../core/hints/commandLine.js';
 import { say, type UserText } from '../core/phrase.js';
 import { loadNativeCalls } from '../node/disk/nativeCalls.js';
 import { letsOnlyGroupRead } from '../node/workDir/fileModes.js';
-import { isBuildName, LOCK_FILE } from '../tree/follow/moveRecord.js';
+import { finishTagOf, isBuildName, LOCK_FILE } from '../tree/follow/moveRecord.js';
 import { matchesPathFilter } from '../tree/paths/names.js';
 import { readCopyUmask } from '../tree/snapshot/copyUmask.js';
+import { refuseOthersBuild } from '../jobs/builds/ownBuilds.js';
 
-const RELEASE_FLAGS = ['to', 'build', 'test', 'secret', 'with', 'yes'];
+const RELEASE_FLAGS = ['build', 'test', 'secret', 'with', 'yes'];
 const WITH_PATHS_MAX = 100;
 
 type Work = (
@@ -62,7 +62,7 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
     to: Flags.string({
       helpValue: 'FOLDER',
       description:
-        'The folder that gets the build, and loses all other files. The path begins at the current folder, or with --ticket at the top of the workspace.',
+        'The folder that gets the build, and loses all other files. The path begins at the current folder, or with --ticket at the top of the workspace. In a promotion or an undo, it chooses among builds with one name.',
     }),
     build: Flags.string({
       helpValue: 'NAME',
@@ -126,7 +126,10 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
     if (undo !== undefined) {
       if (dir !== undefined) throw usageError(`one word too many: ${dir}`, 'name only the build');
       checkBuildName(undo);
-      return this.inCopy(tags, (context, copy, options) => undoBuild(context, copy, undo, options));
+      const build = { name: undo, folder: to === undefined ? null : await this.folderOf(to) };
+      return this.inCopy(tags, (context, copy, options) =>
+        undoBuild(context, copy, build, options),
+      );
     }
     if (
       dir === undefined &&
@@ -138,7 +141,8 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
         'a hot fix needs a name, by which you can take it back',
         say`such as: ${corrected('deploy', { flags: { build: 'fix-1' } })}`,
       );
-    if ((dir === undefined) !== (to === undefined) || name === undefined) {
+    const isHotFix = dir === undefined && this.flags.with !== undefined;
+    if ((to === undefined ? dir !== undefined : isHotFix) || name === undefined) {
       const line = wn('deploy', [asTyped(dir ?? 'DIR')], {
         to: to ?? 'FOLDER',
         build: name ?? 'NAME',
@@ -153,6 +157,7 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
       name,
       with: await this.otherPaths(),
       build: dir === undefined ? null : await this.readBuild(dir, to!),
+      promoted: dir === undefined && to !== undefined ? await this.folderOf(to) : null,
       startTest: this.testStarter(),
       areServersNew: this.flags.yes,
     };
@@ -180,10 +185,16 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
     return [...new Set(typed.map((path) => repository?.path(path) ?? pathFromTop(path)))];
   }
 
+  private async folderOf(to: string): Promise<string> {
+    return this.flags.ticket === undefined
+      ? (await this.repository()).newPath(to)
+      : pathFromTop(to);
+  }
+
   private async readBuild(dir: string, to: string): Promise<Build> {
     if (dir === '') throw usageError('the build’s folder is empty text', 'is a variable not set?');
     const repository = this.flags.ticket === undefined ? await this.repository() : null;
-    const folder = repository === null ? pathFromTop(to) : repository.newPath(to);
+    const folder = await this.folderOf(to);
     if (folder === '' || matchesPathFilter(folder, [LOCK_FILE])) {
       const what = folder === '' ? 'the whole workspace' : LOCK_FILE;
       throw usageError(
@@ -191,6 +202,7 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
         'name a folder for it, such as: --to site',
       );
     }
+    await refuseOthersBuild(this.context, dir);
     const source = { dir, folder, secrets: this.flags.secret ?? [] };
     // Access lists are read through the addon.
     await loadNativeCalls();

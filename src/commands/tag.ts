@@ -38,7 +38,7 @@ import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { renderServers, renderTagDetails, renderTagMoves } from '../cli/render/tag.js';
-import { shippedText } from '../app/deploy/movesByHand.js';
+import { shippedText } from '../app/history/unreleased.js';
 
 type TagCommandResult = TagListing | ForgetResult | (MovedTag & Partial<Rollout>);
 

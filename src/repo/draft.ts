@@ -129,6 +129,7 @@ export class Draft implements OpSink {
   /** If set, it takes the bytes of a large draft. The caller closes it after the commit. */
   spool: Spool | undefined;
   private needsParts = false;
+  private saltPrefix: Uint8Array | null = null;
   private readonly marks: ClaimMark[] = [];
 
   constructor(
@@ -142,8 +143,9 @@ export class Draft implements OpSink {
     this.salt = rng.bytes(SALT_BYTES);
   }
 
-  /** Lets the author find the commit again by `prefix`. Call it before the first op. */
+  /** Marks each part of the change with `prefix`. Call it before the first op. */
   beginSaltWith(prefix: Uint8Array): void {
+    this.saltPrefix = prefix;
     this.salt = Uint8Array.of(...prefix, ...this.salt.subarray(prefix.length));
   }
 
@@ -275,6 +277,7 @@ export class Draft implements OpSink {
     );
     this.dated = null;
     this.salt = this.rng.bytes(SALT_BYTES);
+    if (this.saltPrefix !== null) this.beginSaltWith(this.saltPrefix);
     this.ops = [];
     this.bytes = 0;
   }

@@ -44,6 +44,13 @@ export class IndexQueries {
     return this.idsIn('node');
   }
 
+  /** `prefix` has an even number of hex digits. */
+  nodeBeginningWith(prefix: string): NodeId | null {
+    const table = key.table('node');
+    for (const [at] of this.tables.prefix(table + prefix)) return at.slice(table.length);
+    return null;
+  }
+
   /** Like `nodes`, with their records. Doesn't fill the fold's cache. */
   *records(): Iterable<readonly [NodeId, NodeRecord]> {
     const table = key.table('node');

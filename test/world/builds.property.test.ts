@@ -3,9 +3,11 @@
  * build, and each test reads the build that it has waited for.
  */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { Seeded } from '../sim/random.js';
 import { rounds, SEED } from '../support/seed.js';
 import { startSimFleet, WORKER } from './fleet.js';
+import { filesOn } from './folders/devices.js';
 import { inWorld } from './load.js';
 
 const STEPS = 14;
@@ -59,7 +61,7 @@ describe('builds of random states', () => {
               'build',
               random.pick(['0', '1', '1', '3']),
             );
-            await submit(`test${step}`, '--at', 'HEAD', '--after', name, '--', 'cat', ...DIST);
+            await submit(`test${step}`, '--at', '@', '--after', name, '--', 'cat', ...DIST);
           }
           await world.advance(random.pick([0, 0, 500, 1_000, 2_000]));
           await assertUnmixed();
@@ -80,4 +82,117 @@ describe('builds of random states', () => {
         assert.equal(dist(), states[Math.max(...kept)]);
         assert.equal(Math.max(...kept), Math.max(...builds.values()));
       }));
+});
+
+type Files = Record<string, string>;
+
+const below = (files: Files, folder: string): Files =>
+  Object.fromEntries(Object.entries(files).filter(([path]) => path.startsWith(`${folder}/`)));
+const builtFrom = (files: Files, folder: string): Files =>
+  Object.fromEntries(
+    Object.entries(below(files, folder)).map(([path, text]) => [path.replace('src', 'dist'), text]),
+  );
+
+describe('the output of each job in overlapping pipelines', () => {
+  const seen = new Set<string>();
+
+  for (let round = 0; round < rounds(20, 3); round++)
+    it(`is what its command has left, round ${round}`, () =>
+      inWorld(async (world) => {
+        const random = new Seeded(SEED + round);
+        const { ann, submit } = await startSimFleet(world, 1, 2, {});
+        const SIDES = ['linux', 'mac'];
+        for (const side of SIDES) ann.write(`src/${side}/app`, 'start\n');
+        ann.write('dist/CNAME', 'example.org\n');
+        /** By the job's name, what its command leaves. */
+        const wanted = new Map<string, Files>();
+        let lastSources: Files = {};
+        for (let step = 0; step < 8; step++) {
+          await ann.run('sync');
+          const source = `src/${random.pick(SIDES)}/${random.pick(['a', 'b', 'deep/c'])}`;
+          if (ann.has(source)) ann.remove(source);
+          else ann.write(source, `${random.pick([1, 2])}\n`);
+          ann.write('serial', `${step}\n`);
+          await ann.ok('commit');
+          await ann.ok('tag', `s${step}`, '@');
+          const files = filesOn(ann);
+          const kind =
+            step === 7
+              ? 'clean'
+              : random.pick(['clean', 'dirty', 'matrix', 'dirty matrix', 'fail']);
+          const isClean = !kind.startsWith('dirty');
+          const names = (kind.endsWith('matrix') ? SIDES : ['']).map((side) => [
+            `build${step}${side}`,
+            side,
+          ]);
+          const inTest = {};
+          for (const [name, side] of names) {
+            const words = [
+              ...(isClean ? ['clean'] : []),
+              ...(kind === 'fail' ? ['fail'] : []),
+              `only=${side}`,
+            ];
+            const seconds = random.pick(['0', '1', '3']);
+            await submit(
+              name,
+              '--at',
+              `s${step}`,
+              '--output',
+              'dist',
+              '--',
+              'build',
+              seconds,
+              ...words,
+            );
+            const built = builtFrom(files, side === '' ? 'src' : `src/${side}`);
+            wanted.set(name, { ...(isClean ? {} : below(files, 'dist')), ...built });
+            Object.assign(inTest, built);
+          }
+          const after = names.flatMap(([name]) => ['--after', name]);
+          const paths = Object.keys(inTest).sort();
+          if (kind !== 'fail')
+            await submit(`test${step}`, '--at', 'HEAD', ...after, '--', 'cat', 'serial', ...paths);
+          wanted.set(`test${step}`, {
+            printed: [`${step}\n`, ...paths.map((path) => inTest[path])].join(''),
+          });
+          seen.add(kind);
+          lastSources = files;
+          await world.advance(random.pick([0, 1_000, 6_000]));
+        }
+        await world.advance(60_000);
+        await ann.run('sync');
+        for (const { job: name, state } of (await ann.ok('job', 'list', '--limit', '0')).items) {
+          if (name.startsWith('test') && state === 'succeeded')
+            assert.equal(await ann.text('job', 'logs', name), wanted.get(name)!.printed, name);
+          if (!name.startsWith('build')) continue;
+          const folder = join(world.root, `out-${name}`);
+          if (state === 'failed') {
+            const { reason } = await ann.ok('job', 'show', name);
+            assert.match(reason, /the command failed|has built a later state/, name);
+            assert.equal((await ann.run('job', 'output', name, '--to', folder)).exit, 1);
+          }
+          await ann.ok(
+            'job',
+            'output',
+            name,
+            '--to',
+            folder,
+            ...(state === 'failed' ? ['--failed'] : []),
+          );
+          assert.deepEqual(filesOn({ folder }), wanted.get(name), name);
+          seen.add(state);
+        }
+        assert.deepEqual(below(filesOn(ann), 'dist'), {
+          ...builtFrom(lastSources, 'src'),
+          'dist/CNAME': 'example.org\n',
+        });
+      }));
+
+  it('and meets each kind of job', () => {
+    const kinds = ['clean', 'dirty', 'matrix', 'dirty matrix', 'fail', 'failed', 'succeeded'];
+    assert.deepEqual(
+      kinds.filter((kind) => !seen.has(kind)),
+      [],
+    );
+  });
 });

@@ -1,6 +1,5 @@
 /** Refuses a release that would take production back: to a lower number, past a hot fix, or past an undo. */
 import { WnError } from '../../core/errors.js';
-import { pathForShell } from '../../core/hints/commandLine.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { keyOfPath } from '../../repo/past/api.js';
 import type { StoredMoment } from '../../repo/tags/api.js';
@@ -8,9 +7,10 @@ import { foldersOfRelease, type ReleasedPaths } from '../../tree/follow/moveReco
 import { changedPaths, changesFile, type PathChange } from '../../tree/history/changedPaths.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { PATHS_NAMED_MAX, type Deployment } from './deployment.js';
-import { openState } from './mix.js';
+import { UnnamedPathsError } from './mix.js';
 import { labelOfRelease } from './releases.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { openState } from '../../tree/text/taggedFiles.js';
 
 const NUMBERS = /^v?\d+(?:\.\d+)*$/;
 
@@ -103,15 +103,10 @@ export function refuseUndoneVersions(
       takenBack.has(path) && !edited.has(path) && !(after && isTouched(after.node)) ? path : [],
     );
     if (again.length === 0) continue;
-    const flags = again.slice(0, PATHS_NAMED_MAX).map((path) => `--with ${pathForShell(path)}`);
-    throw new WnError(
-      'conflict',
+    throw new UnnamedPathsError(
       `the undo of build ${build} has taken back this version of ${firstFew(again, PATHS_NAMED_MAX)}`,
-      {
-        safe: 'nothing was changed',
-        hint: `correct it in the workspace; to release it as it is with a new build, add from the workspace’s top: ${flags.join(' ')}`,
-        details: { reason: 'undone' },
-      },
+      again,
+      'correct that in the workspace; or, to release it as it is',
     );
   }
 }

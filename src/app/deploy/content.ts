@@ -1,6 +1,6 @@
 /** Decides what a release contains: production's last good state, with only the named paths replaced. */
-import { WnError } from '../../core/errors.js';
-import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { safeAndNext, withHint, WnError } from '../../core/errors.js';
+import { corrected, elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { currentStateOf, keyOfPath } from '../../repo/past/api.js';
@@ -22,19 +22,24 @@ import type { Repository } from '../workspace/repository.js';
 import type { Build } from './build.js';
 import { refuseLateApproval, refuseOvertaken, refuseUndoneVersions } from './buildOrder.js';
 import { PATHS_NAMED_MAX, type Deployment } from './deployment.js';
-import { mixStates, openState, withId, type MixedState } from './mix.js';
+import { mixStates, UnnamedPathsError, withId, type MixedState } from './mix.js';
 import type { BuildMove } from './releases.js';
 import { requireNewServers } from './servers.js';
 import { baseOfRelease, passedParts } from './stages.js';
-import { differencesText, sumUp } from './unreleased.js';
 import { wasEverPath } from '../results/timeline.js';
 import { presentMoment } from '../history/tagStates.js';
+import { namesInProse } from '../results/inWords.js';
+import { notice, warnEvenIfQuiet } from '../workspace/context.js';
+import { openState } from '../../tree/text/taggedFiles.js';
+import { differencesText, sumUp } from '../history/unreleased.js';
 
 export interface ReleaseOrder {
   readonly name: string;
   /** Null for a hot fix, and for a promotion, which has no other paths either. */
   readonly build: Build | null;
   readonly with: readonly string[];
+  /** Limits a promotion to the build of this folder. */
+  readonly promoted: string | null;
   /** Starts the user's test of the servers of a tag. */
   readonly startTest: ((tag: string) => GuardedCommand) | null;
   readonly areServersNew: boolean;
@@ -52,7 +57,13 @@ const NOTHING_CHANGED = 'nothing was changed';
 export function planRelease(deployment: Deployment, order: ReleaseOrder): Promise<ReleasePlan> {
   return pathsOf(order).length === 0
     ? planPromotion(deployment, order)
-    : planBuild(deployment, order);
+    : planBuild(deployment, order).catch((error: unknown) => {
+        if (!(error instanceof UnnamedPathsError)) throw error;
+        const line = corrected('deploy', {
+          flags: { with: [...order.with, ...error.paths].map(workspacePath) },
+        });
+        throw withHint(error, safeAndNext(NOTHING_CHANGED, say`${error.advice}: ${line}`));
+      });
 }
 
 function pathsOf({ build, with: others }: ReleaseOrder): readonly string[] {
@@ -236,7 +247,7 @@ async function nameUnreleased(
 async function planPromotion(deployment: Deployment, order: ReleaseOrder): Promise<ReleasePlan> {
   const { replica, releases } = deployment;
   const { name } = order;
-  const parts = passedParts(releases, name);
+  const parts = passedParts(releases, { name, folder: order.promoted });
   const [folder = NO_FOLDER, ...folders] = new Set(
     parts.flatMap(({ record }) => foldersOfRelease(record)),
   );
@@ -267,6 +278,11 @@ async function planPromotion(deployment: Deployment, order: ReleaseOrder): Promi
   return {
     record,
     async makeState() {
+      if (folder !== NO_FOLDER)
+        await deployment.report(
+          `promoting build ${name} of ${namesInProse([folder, ...folders])} from ${stage}`,
+          folders.length > 0 ? warnEvenIfQuiet : notice,
+        );
       await deployment.nameOtherChanges(
         taken,
         foldersOfRelease(record),

@@ -44,9 +44,10 @@ import {
   type BuildMove,
   type GoodRelease,
 } from './releases.js';
-import { openState } from './mix.js';
 import { DeployTurn } from './turn.js';
-import type { FileDifferences } from './unreleased.js';
+import { fetchingAllReports } from '../remotes/sessionReports.js';
+import { openState } from '../../tree/text/taggedFiles.js';
+import type { FileDifferences } from '../history/unreleased.js';
 
 export const PATHS_NAMED_MAX = 10;
 /** A move whose outcome was unknown can still arrive, and so beat the first try to go back. */
@@ -136,7 +137,8 @@ export class Deployment {
     context.interruption.ignoreClosedOutput();
     const turn = await DeployTurn.take(group, options.token, options.timeoutMs);
     try {
-      await catchUp(turn, repository, options);
+      // Also without a wait, the reports say which servers are too old for a release.
+      await fetchingAllReports(repository, () => catchUp(turn, repository, options));
       await group.refresh(options.timeoutMs);
       await group.updateFiles();
       await repository.flush();

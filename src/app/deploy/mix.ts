@@ -1,19 +1,13 @@
 /** Makes the state of a release: an earlier state, with some paths from another one. */
 import { WnError } from '../../core/errors.js';
-import { pathForShell } from '../../core/hints/commandLine.js';
-import { keyOfPath, stateAtMomentSync, type StateAtMoment } from '../../repo/past/api.js';
+import { firstFew } from '../../core/text/firstFew.js';
+import { keyOfPath, type StateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import {
-  momentOfState,
-  partKeysOf,
-  withPathsOf,
-  type StoredMoment,
-  type TagState,
-} from '../../repo/tags/api.js';
+import { partKeysOf, withPathsOf, type StoredMoment, type TagState } from '../../repo/tags/api.js';
 import { changedPaths, type PathChange } from '../../tree/history/changedPaths.js';
 import { matchesPathFilter, overlapsPathFilter } from '../../tree/paths/names.js';
-import { hashOfFiles } from '../../tree/text/taggedFiles.js';
-import { isNewLockFile } from './unreleased.js';
+import { hashOfFiles, openState } from '../../tree/text/taggedFiles.js';
+import { isNewLockFile } from '../history/unreleased.js';
 
 export interface MixedState {
   readonly stored: StoredMoment;
@@ -22,8 +16,16 @@ export interface MixedState {
   readonly leftOut: readonly PathChange[];
 }
 
-export function openState(replica: Replica, state: StoredMoment): StateAtMoment {
-  return stateAtMomentSync(replica, momentOfState(replica, state, 'the release'));
+/** A release that needs more paths after `--with`. */
+export class UnnamedPathsError extends WnError {
+  constructor(
+    message: string,
+    readonly paths: readonly string[],
+    readonly advice: string,
+  ) {
+    const hint = `${advice}, make a new build that names ${firstFew(paths)} after --with`;
+    super('conflict', message, { safe: 'nothing was changed', hint });
+  }
 }
 
 /** Computes the files as a server will. */
@@ -70,9 +72,10 @@ function refuseMoveInto(
   for (const node of after?.united ?? []) {
     const old = from.view.pathOf(node);
     if (old === null || matchesPathFilter(keyOfPath(old), keys)) continue;
-    throw new WnError('conflict', `somebody has moved ${old} to ${path}`, {
-      safe: 'nothing was changed',
-      hint: `to release that move with a new build, add from the workspace’s top: --with ${pathForShell(old)}`,
-    });
+    throw new UnnamedPathsError(
+      `somebody has moved ${old} to ${path}`,
+      [old],
+      'to release that move',
+    );
   }
 }

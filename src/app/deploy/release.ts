@@ -9,7 +9,8 @@ import type { GuardedCommand } from '../workspace/guardedCommand.js';
 import type { Repository } from '../workspace/repository.js';
 import { planRelease, requireCommitted, type ReleaseOrder, type ReleasePlan } from './content.js';
 import { Deployment, type DeployOptions, type DeployResult } from './deployment.js';
-import { finishTagOf, type GoodRelease } from './releases.js';
+import { finishTagOf } from '../../tree/follow/moveRecord.js';
+import type { GoodRelease } from './releases.js';
 import { requireServers } from './servers.js';
 
 /** If it throws after the first change, the error has a result, and says what each tag names. */
@@ -62,7 +63,7 @@ async function ship(
   const { turn, releases, run, options } = deployment;
   const { tags } = options;
   const state = await plan.makeState();
-  const before = releases.lastGoodExcept(name)?.move.state.id;
+  const before = releases.lastGoodExcept({ name, folder: null })?.move.state.id;
   const record = { run, tags, build: name };
   const release = {
     step: 'release',

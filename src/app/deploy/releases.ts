@@ -2,7 +2,6 @@
  * What the moves of tags say about releases (docs/design/deploy.md). A build is its moves: a file that
  * named it would change the state's id, and a job's disk is gone when a later job needs the answer.
  */
-import { getOrInsert } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import { shortStateId } from '../../core/text/tagName.js';
@@ -16,8 +15,11 @@ import {
   type TagState,
 } from '../../repo/tags/api.js';
 import {
+  finishTagOf,
   foldersOfRelease,
+  keysOfRelease,
   recordOfMove,
+  unfinishedTest,
   type MoveRecord,
   type ReleaseRecord,
 } from '../../tree/follow/moveRecord.js';
@@ -32,6 +34,24 @@ export interface GoodRelease {
   readonly madeAt: Hlc;
   /** Null for a state that somebody has tagged by hand. */
   readonly record: ReleaseRecord | null;
+}
+
+/** Projects may give the same name to their builds, so a folder can be part of it. */
+export interface BuildName {
+  readonly name: string;
+  /** Null for all folders. */
+  readonly folder: string | null;
+}
+
+export function isOfBuild(
+  release: Pick<GoodRelease, 'build' | 'record'>,
+  { name, folder }: BuildName,
+): boolean {
+  const { build, record } = release;
+  return (
+    build === name &&
+    (folder === null || (record !== null && foldersOfRelease(record).includes(folder)))
+  );
 }
 
 /** A good release that no undo has taken back. */
@@ -50,11 +70,6 @@ export interface UndoMove {
 export interface BuildMove {
   readonly move: TagPlace;
   readonly record: ReleaseRecord;
-}
-
-/** A release has finished once this tag names it. A second move of production would make its servers wait again. */
-export function finishTagOf(production: string): string {
-  return `deployed/${production}`;
 }
 
 /** Such as `build 41`, or the state's id if somebody has tagged it by hand. */
@@ -135,14 +150,21 @@ export class Releases {
 
   /** Like `good`, without the undos of earlier builds, and without the builds that those took back. */
   *inForce(): Generator<ReleaseInForce> {
-    const undone = new Set<string | null>();
+    const undos: ReleaseRecord[] = [];
+    const isUndone = (record: ReleaseRecord): boolean =>
+      undos.some(
+        (undo) =>
+          undo.undoes === record.build &&
+          keysOfRelease(record).every((key) => undo.with?.includes(key)),
+      );
     const all = this.good();
     for (let next = all.next(); next.done !== true;) {
       const release = next.value;
       next = all.next();
-      const { record, build } = release;
-      if (record?.undoes !== undefined) undone.add(record.undoes);
-      else if (!undone.has(build)) yield { ...release, previous: next.done ? null : next.value };
+      const { record } = release;
+      if (record?.undoes !== undefined) undos.push(record);
+      else if (record === null || !isUndone(record))
+        yield { ...release, previous: next.done ? null : next.value };
     }
   }
 
@@ -215,13 +237,17 @@ export class Releases {
    * Where an undo of the build goes if production has it. Repeats of the build don't count. Nor does a
    * build that was taken back from a later stage: the last tag of its job, or `lastStage`.
    */
-  lastGoodExcept(build: string, lastStage = this.production, beforeAt?: Hlc): GoodRelease | null {
+  lastGoodExcept(
+    build: BuildName,
+    lastStage = this.production,
+    beforeAt?: Hlc,
+  ): GoodRelease | null {
     for (const release of this.good()) {
       if (beforeAt !== undefined && release.madeAt >= beforeAt) continue;
       const stages = [lastStage, ...(this.recordOf(release.move)?.tags.slice(-1) ?? [])];
       const isTakenBack = (tag: string): boolean =>
         tag !== this.production && this.of(tag).hasTakenBack(release);
-      if (release.build !== build && !stages.some(isTakenBack)) return release;
+      if (!isOfBuild(release, build) && !stages.some(isTakenBack)) return release;
     }
     return null;
   }
@@ -264,27 +290,4 @@ export class Releases {
   private isOfProduction(record: MoveRecord | null): boolean {
     return record?.tags.at(-1) === this.production;
   }
-}
-
-/** Reads each finish once, however many releases it is asked about. Valid until a tag moves. */
-export function unfinishedTest(
-  replica: Replica,
-): (move: TagMove, record: MoveRecord | null) => boolean {
-  const finishedRuns = new Set<string | undefined>();
-  const unread = new Map<string, Iterator<TagMove, unknown>>();
-  const oldestRead = new Map<string, bigint>();
-  return (move, record) => {
-    // No test can fail an undo, so it needs no finish.
-    if (record?.step !== 'release' || record.undoes !== undefined) return false;
-    // The tag may be a stage of another production.
-    const tag = finishTagOf(record.tags.at(-1)!);
-    const finishes = getOrInsert(unread, tag, () => movesOfTag(replica, tag));
-    while (!finishedRuns.has(record.run) && (oldestRead.get(tag) ?? move.hlc) >= move.hlc) {
-      const next = finishes.next();
-      if (next.done === true) break;
-      finishedRuns.add(recordOfMove(replica, next.value)?.run);
-      oldestRead.set(tag, next.value.hlc);
-    }
-    return !finishedRuns.has(record.run);
-  };
 }

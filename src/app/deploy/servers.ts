@@ -11,6 +11,7 @@ import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { PATHS_NAMED_MAX, syncAndWait, type Deployment, type DeployOptions } from './deployment.js';
 import { showDevice } from '../../core/model/ids.js';
+import { ConsensusClient } from '../group/client.js';
 
 const NOTHING_CHANGED = 'nothing was changed';
 const SHIP_ALL = 'to release the whole workspace instead, add from its top: --with .';
@@ -26,6 +27,9 @@ export async function requireServers(
     ...options,
     waitMs: 0,
   });
+  // If the anchors are away, a release without a wait wouldn't work either.
+  if (obstacle !== undefined)
+    await new ConsensusClient(context, repository).refresh(options.timeoutMs);
   const reports = await reportStoreOf(replica).all();
   const lonely = options.tags.find((tag) => serversOfTag(replica, reports, tag).length === 0);
   if (obstacle === undefined && lonely === undefined) return;

@@ -12,7 +12,7 @@ import {
 import { namesInProse } from '../results/inWords.js';
 import type { Deployment } from './deployment.js';
 import { mixStates } from './mix.js';
-import type { BuildMove, Releases } from './releases.js';
+import { isOfBuild, type BuildMove, type BuildName, type Releases } from './releases.js';
 
 /**
  * Production's last good state, with the hot fixes that a later stage has had since. Without those, a
@@ -51,8 +51,11 @@ function hotFixesSince(later: Releases, stage: string, sinceAt: bigint): readonl
 }
 
 /** The releases that a promotion of the build takes, newest first: one for each folder. Throws `not_found`. */
-export function passedParts(releases: Releases, name: string): readonly BuildMove[] {
-  const passed = releases.passed(name);
+export function passedParts(releases: Releases, build: BuildName): readonly BuildMove[] {
+  const { name } = build;
+  const passed = releases
+    .passed(name)
+    .filter(({ record }) => isOfBuild({ build: name, record }, build));
   const good = passed.filter((each) => releases.of(each.record.tags.at(-1)!).isGood(each));
   const isOwn = ({ record }: BuildMove): boolean => record.tags.at(-1) === releases.production;
   const sharesFolder = (a: BuildMove, b: BuildMove): boolean =>
@@ -65,7 +68,9 @@ export function passedParts(releases: Releases, name: string): readonly BuildMov
   );
   if (good.length > 0) return parts.length > 0 ? parts : good.slice(0, 1);
   const message =
-    passed.length > 0 ? `build ${name} was taken back` : `no build ${name} has passed`;
+    passed.length > 0
+      ? `build ${name} was taken back`
+      : `no build ${name}${build.folder === null ? '' : ` of ${build.folder}`} has passed`;
   throw new WnError('not_found', message, {
     safe: 'nothing was changed',
     hint: say`to release files under that name: ${wn('deploy', ['DIR'], { to: 'FOLDER', build: name })}`,

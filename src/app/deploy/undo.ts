@@ -1,8 +1,8 @@
 /** Takes a release back, by what the history says. So it works on any machine, and any number of times. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { corrected, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
-import { say } from '../../core/phrase.js';
+import { joinTexts, say } from '../../core/phrase.js';
 import { keyOfPath } from '../../repo/past/api.js';
 import type { TagState } from '../../repo/tags/api.js';
 import {
@@ -18,8 +18,17 @@ import { deviceLabel } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { Deployment, type DeployOptions, type DeployResult } from './deployment.js';
-import { mixStates, openState, withId } from './mix.js';
-import { labelOfRelease, type BuildMove, type GoodRelease, type Releases } from './releases.js';
+import { mixStates, withId } from './mix.js';
+import {
+  isOfBuild,
+  labelOfRelease,
+  type BuildName,
+  type BuildMove,
+  type GoodRelease,
+  type Releases,
+} from './releases.js';
+import { namesInProse } from '../results/inWords.js';
+import { openState } from '../../tree/text/taggedFiles.js';
 
 const BUILDS_LISTED_MAX = 5;
 
@@ -27,13 +36,14 @@ const BUILDS_LISTED_MAX = 5;
 export function undoBuild(
   context: Context,
   repository: Repository,
-  name: string,
+  build: BuildName,
   options: DeployOptions,
 ): Promise<DeployResult> {
+  const { name } = build;
   capForTags(repository.replica, true);
   return Deployment.inTurn(context, repository, options, async (deployment) => {
     const { releases } = deployment;
-    const { undone, steps } = planUndo(deployment, name);
+    const { undone, steps } = planUndo(deployment, build);
     const { before, keys } = undone;
     const leftovers = deployment.leftovers();
     const [first] = steps;
@@ -114,15 +124,20 @@ interface UndoPlan {
   readonly steps: ReadonlyMap<string, GoodRelease | TagState>;
 }
 
-function planUndo(deployment: Deployment, name: string): UndoPlan {
+function planUndo(deployment: Deployment, build: BuildName): UndoPlan {
+  const { name, folder } = build;
   const { releases, allTags, options } = deployment;
   const { production } = releases;
-  const [newest, tagOfBuild] = findBuild(deployment, name);
+  const [newest, tagOfBuild] = findBuild(deployment, build);
   const isForProduction = tagOfBuild === production || newest.record.tags.at(-1) === production;
   const main = releases.of(isForProduction ? production : tagOfBuild);
-  const moves = foldersOf(deployment, newest);
+  const moves =
+    folder === null
+      ? foldersOf(deployment, newest)
+      : [{ ...newest, record: { ...newest.record, folder, folders: [] } }];
+  if (folder === null) refuseOtherProject(main, moves);
   const keys = [...new Set(moves.flatMap(({ record }) => keysOfRelease(record)))];
-  const undone = { name, moves, keys, before: releaseBeforeBuild(deployment, main, moves) };
+  const undone = { name, moves, keys, before: releaseBeforeBuild(deployment, main, build, moves) };
   const later = laterRelease(deployment, main, undone);
   if (later !== null) throw movedSince(deployment, main.production, later, name);
   const leftovers = deployment.leftovers();
@@ -130,14 +145,17 @@ function planUndo(deployment: Deployment, name: string): UndoPlan {
   for (const tag of allTags) {
     const move = releases.newestMove(tag);
     const record = releases.recordOf(move);
-    const hasBuild = record?.build === name && record.step !== 'finish';
+    const made = record?.step === 'return' ? releases.of(tag).lastGood()?.record : record;
+    const isAll =
+      folder === null || (made?.step === 'release' && String(foldersOfRelease(made)) === folder);
+    const hasBuild = record?.build === name && record.step !== 'finish' && isAll;
     const isShared = isForProduction && (tag === production || releases.isInUse(tag));
     const isNamed = options.tags.includes(tag);
     const back =
       hasBuild && isNamed && !isShared
-        ? releaseBefore(deployment, tag, name)
+        ? releaseBefore(deployment, tag, build)
         : leftovers.has(tag) || (hasBuild && isShared)
-          ? releaseBefore(deployment, production, name)
+          ? releaseBefore(deployment, production, build)
           : null;
     const from = back ?? (isShared || isNamed ? releases.of(tag).lastGood() : null);
     const step = from && (withoutBuild(deployment, tag, from, undone) ?? back);
@@ -146,10 +164,27 @@ function planUndo(deployment: Deployment, name: string): UndoPlan {
   return { undone, steps };
 }
 
+/** Otherwise an undo would take back the wrong project's build, and leave the meant one on the servers. */
+function refuseOtherProject(releases: Releases, moves: readonly BuildMove[]): void {
+  const { build } = moves[0]!.record;
+  const own = moves.flatMap(({ record }) => foldersOfRelease(record));
+  const others = [
+    ...new Set(releases.passed(build).flatMap(({ record }) => foldersOfRelease(record))),
+  ].filter((folder) => !own.includes(folder) && releases.lastGoodIn(folder)?.build === build);
+  if (others.length === 0 || own.length === 0) return;
+  const all = [...own, ...others].sort();
+  const lines = all.map((folder) => corrected('deploy', { flags: { to: workspacePath(folder) } }));
+  throw new WnError('usage', `${namesInProse(all)} each have a build ${build}`, {
+    safe: 'nothing was changed',
+    hint: say`name the folder: ${joinTexts(lines, ', or ')}`,
+  });
+}
+
 /** The last good release before the build, or before the first one of its repeats. */
 function releaseBeforeBuild(
   deployment: Deployment,
   releases: Releases,
+  build: BuildName,
   moves: readonly BuildMove[],
 ): GoodRelease {
   const [{ record }, folders] = [moves[0]!, moves.flatMap((each) => foldersOfRelease(each.record))];
@@ -163,7 +198,7 @@ function releaseBeforeBuild(
       sinceAt = each.madeAt;
     else if (isSameFolder) break;
   }
-  const before = releases.lastGoodExcept(record.build, deployment.releases.production, sinceAt);
+  const before = releases.lastGoodExcept(build, deployment.releases.production, sinceAt);
   if (before === null) throw noEarlierRelease(releases.production, record.build);
   return before;
 }
@@ -172,12 +207,12 @@ function releaseBeforeBuild(
 function laterRelease(
   deployment: Deployment,
   releases: Releases,
-  { name, moves, keys, before }: UndoneBuild,
+  { moves, keys, before }: UndoneBuild,
 ): GoodRelease | null {
   const folders = moves.flatMap(({ record }) => foldersOfRelease(record));
   for (const later of releases.inForce()) {
     const { record, previous, move } = later;
-    if (later.madeAt < moves[0]!.move.hlc || later.build === name) break;
+    if (later.madeAt <= moves[0]!.move.hlc) break;
     if (move.state.id === before.move.state.id) return null;
     if (record === null || previous === null) return later;
     if (foldersOfRelease(record).some((folder) => folders.includes(folder))) return later;
@@ -225,11 +260,11 @@ function differingFiles(
 }
 
 /** For a tag to which another job has released the build, such as a canary before an approval. */
-function releaseBefore(deployment: Deployment, tag: string, name: string): GoodRelease {
+function releaseBefore(deployment: Deployment, tag: string, build: BuildName): GoodRelease {
   const { releases } = deployment;
   const before =
-    releases.of(tag).lastGoodExcept(name, releases.production) ?? releases.lastGoodExcept(name);
-  if (before === null) throw noEarlierRelease(tag, name);
+    releases.of(tag).lastGoodExcept(build, releases.production) ?? releases.lastGoodExcept(build);
+  if (before === null) throw noEarlierRelease(tag, build.name);
   return before;
 }
 
@@ -239,13 +274,14 @@ function releaseBefore(deployment: Deployment, tag: string, name: string): GoodR
  */
 function findBuild(
   { releases, allTags, options }: Deployment,
-  name: string,
+  build: BuildName,
 ): readonly [BuildMove, string] {
+  const { name, folder } = build;
   const recent: BuildMove[] = [];
   const found: (BuildMove & { readonly tag: string })[] = [];
   for (const tag of allTags) {
     for (const each of releases.buildsAt(tag, options.tags.includes(tag))) {
-      if (each.record.build === name) {
+      if (isOfBuild({ ...each, build: each.record.build }, build)) {
         found.push({ ...each, tag });
         break;
       }
@@ -260,13 +296,17 @@ function findBuild(
   const [newest] = (ofProduction.length > 0 ? ofProduction : found).sort(newestFirst);
   if (newest !== undefined) return [newest, newest.tag];
   const names = [...new Set(recent.sort(newestFirst).map(({ record }) => record.build))];
-  throw new WnError('not_found', `no build ${name} was released to ${releases.production}`, {
-    safe: 'nothing was changed',
-    hint:
-      names.length === 0
-        ? 'give the same --tag flags as the release had'
-        : `the last builds are: ${names.slice(0, BUILDS_LISTED_MAX).join(', ')}`,
-  });
+  throw new WnError(
+    'not_found',
+    `no build ${name}${folder === null ? '' : ` of ${folder}`} was released to ${releases.production}`,
+    {
+      safe: 'nothing was changed',
+      hint:
+        names.length === 0
+          ? 'give the same --tag flags as the release had'
+          : `the last builds are: ${names.slice(0, BUILDS_LISTED_MAX).join(', ')}`,
+    },
+  );
 }
 
 /** A pipeline may release several folders as one build. The tags go back past all of them. */

@@ -40,7 +40,7 @@ import { deviceLabel } from '../results/authorship.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { refusalOfState, type RefusedRelease } from '../delivery/rollout.js';
-import type { FileDifferences } from '../deploy/unreleased.js';
+import type { FileDifferences } from './unreleased.js';
 
 export interface TagRequest {
   readonly name: string;

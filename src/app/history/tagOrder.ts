@@ -27,8 +27,7 @@ import {
 } from './moveTag.js';
 import { nothingTaggedError, shownState } from './tagStates.js';
 import { fetchingAllReports } from '../remotes/sessionReports.js';
-import { hasEverNamed, shippedByMove, shippedText } from '../deploy/movesByHand.js';
-import type { FileDifferences } from '../deploy/unreleased.js';
+import { hasEverNamed, shippedByMove, shippedText, type FileDifferences } from './unreleased.js';
 
 /** A move with its revisions as the user has typed them. */
 export interface TagOrder extends Omit<TagRequest, 'state' | 'expected'> {

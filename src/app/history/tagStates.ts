@@ -33,9 +33,8 @@ import type { TagRequest } from './moveTag.js';
 import type { Rollout } from '../delivery/rollout.js';
 import { commitKey } from '../../repo/history/api.js';
 import { momentsByNode } from '../../tree/paths/nodeMoments.js';
-import { unreleasedAt } from '../deploy/movesByHand.js';
-import { unfinishedTest } from '../deploy/releases.js';
-import type { FileDifferences } from '../deploy/unreleased.js';
+import { unfinishedTest } from '../../tree/follow/moveRecord.js';
+import { unreleasedAt, type FileDifferences } from './unreleased.js';
 
 /** Throws `usage`. A name must not mean something else on a copy that lacks the tag. */
 export function checkTagName(name: string, nowMs: number): void {

@@ -8,8 +8,7 @@ import type { Tag, TagMove } from '../../repo/tags/api.js';
 import { deviceNameOrShortKey, type DeviceIdAndName } from './authorship.js';
 import { commitSummary } from './commit.js';
 import { shortStateId } from '../../core/text/tagName.js';
-import { recordOfMove } from '../../tree/follow/moveRecord.js';
-import { unfinishedTest } from '../deploy/releases.js';
+import { recordOfMove, unfinishedTest } from '../../tree/follow/moveRecord.js';
 
 export interface TagMoveResult extends DeviceIdAndName {
   /** The id of the tagged files. Null if the move deleted the tag. */

@@ -71,7 +71,7 @@ import { signRunnerCommits, type RunnerCommits } from './ownCommits.js';
 import { waitAtAnchors } from './waitAtAnchors.js';
 import type { RefusedRelease } from '../delivery/rollout.js';
 import type { ServerWait } from '../delivery/verdict.js';
-import type { FileDifferences } from '../deploy/unreleased.js';
+import type { FileDifferences } from '../history/unreleased.js';
 
 /** A job can't ask for an outcome later, so it asks for this many time-outs more than a copy. */
 const RESEND_TIMEOUTS = 6;

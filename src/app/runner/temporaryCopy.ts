@@ -72,7 +72,7 @@ import type { ServerWait } from '../delivery/verdict.js';
 import { serversNow, waitInCopy } from '../history/waitForServers.js';
 import { warnOfGaps } from '../remotes/shortfalls.js';
 import { hasStoredCommits, type ExchangeNeed } from '../remotes/exchangeVerdict.js';
-import { shippedByMove } from '../deploy/movesByHand.js';
+import { shippedByMove } from '../history/unreleased.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 

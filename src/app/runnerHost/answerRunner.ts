@@ -59,7 +59,7 @@ import { takesTurns, Turn, type TurnQueues } from './turns.js';
 import { watchServers } from './watchServers.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { refusalOfState, rolloutNow } from '../delivery/rollout.js';
-import { shippedByMove } from '../deploy/movesByHand.js';
+import { shippedByMove } from '../history/unreleased.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const POLL_MS = 5;

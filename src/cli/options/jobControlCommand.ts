@@ -4,13 +4,14 @@ import { timeoutFlag } from './groupFlags.js';
 import { ConsensusClient } from '../../app/group/client.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { jobStatusByName, stateText, type JobStatus } from '../../jobs/client/control.js';
+import type { Outcome } from '../../app/workspace/outcome.js';
 
 export const jobArgs = {
   job: Args.string({ required: true, description: 'The job’s name, or the path of its file.' }),
 };
-const steerFlags = { timeout: timeoutFlag };
+export const steerFlags = { timeout: timeoutFlag };
 
-interface JobControlResult extends JobStatus {
+export interface JobControlResult extends JobStatus {
   /** The jobs that were cancelled with this one. */
   readonly descendants?: readonly string[];
 }
@@ -35,7 +36,7 @@ export abstract class JobControlCommand extends WnCommand<
     readonly descendants?: readonly string[];
   }>;
 
-  protected async execute(): Promise<JobControlResult> {
+  protected async execute(): Promise<Outcome<JobControlResult>> {
     const repository = await this.repository();
     // A running job may use these commands, but not after another worker has claimed it.
     await workCopyAfterClaimCheck(this.context, repository, { token: undefined });

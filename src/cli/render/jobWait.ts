@@ -14,8 +14,8 @@ import { TextOutput } from '../output.js';
 import { lastLines, renderJobOutput } from './jobOutput.js';
 
 /**
- * A terminal shows the output as it comes. Where a program may read stdout, only a failure shows
- * output, on stderr. `isValueAsked`: the line has `--get`.
+ * Shows the output as it comes: on stderr, unless stdout is a terminal. With `--quiet`, `--json` or
+ * `--get`, only a failure shows output. `isValueAsked`: the line has `--get`.
  */
 export async function waitAndShowOutput(
   context: CommandContext,
@@ -25,17 +25,19 @@ export async function waitAndShowOutput(
 ): Promise<JobExitStatus> {
   const { replica } = repository;
   const { stdout, json, quiet, inBatch } = context;
-  const isLive = stdout.isTty && !json && !quiet && !inBatch && !isValueAsked;
+  const isLive = !json && !quiet && !inBatch && !isValueAsked;
   const warn = (text: UserText): Promise<void> => notice(context, text);
   const lastAttempt = (): number => findJobOrThrow(replica, name).job.attempt;
-  const follower = new OutputFollower(replica, lastAttempt());
+  // The last attempt of a job that is queued again has ended, and isn't what the user waits for.
+  const isQueued = findJobOrThrow(replica, name).job.state === 'queued';
+  const follower = new OutputFollower(replica, lastAttempt() + (isQueued ? 1 : 0));
   let shownAttempt = 1;
   const onChange: JobWaitOptions['onChange'] = async (found) => {
     for (const { attempt, text } of isLive ? follower.newPieces(found) : []) {
       forbidRepeating(context);
       if (attempt > shownAttempt) await warn(`${name}: attempt ${attempt}`);
       shownAttempt = attempt;
-      await stdout.write(escaped(text));
+      await (stdout.isTty ? stdout : context.stderr).write(escaped(text));
     }
   };
   const leaderRefuses: JobWaitOptions['leaderRefuses'] = async (live) => {

@@ -14,7 +14,7 @@ import { shortStateId } from '../../core/text/tagName.js';
 import { rivalsAdvice, type TagMoveResult } from '../../app/results/tag.js';
 import type { TextOutput } from '../output.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { differencesText } from '../../app/deploy/unreleased.js';
+import { differencesText } from '../../app/history/unreleased.js';
 
 /** One row for each move, which begins with its label. */
 export function renderTagMoves(

@@ -1,6 +1,15 @@
 /** Queues an ended job again. */
-import { JobControlCommand } from '../../cli/options/jobControlCommand.js';
-import { retryJob } from '../../jobs/client/control.js';
+import { Flags } from '../../cli/command.js';
+import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
+import { waitAndShowOutput } from '../../cli/render/jobWait.js';
+import { noteOwnBuild } from '../../jobs/builds/ownBuilds.js';
+import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import {
+  JobControlCommand,
+  steerFlags,
+  type JobControlResult,
+} from '../../cli/options/jobControlCommand.js';
+import { jobStatusByName, retryJob } from '../../jobs/client/control.js';
 
 export default class JobRetry extends JobControlCommand {
   static override readonly summary = 'Run an ended job again';
@@ -9,7 +18,25 @@ export default class JobRetry extends JobControlCommand {
     'keep their numbers and their output. This needs the right execute and the consensus group.\n\n' +
     'If workers refuse the submission itself, as after its submitter was revoked, nothing changes, ' +
     'and wn exits with 12.';
-  static override readonly examples = ['wn job retry nightly'];
+  static override readonly flags = {
+    ...steerFlags,
+    wait: Flags.boolean({ description: 'Wait until the job has ended, as wn job wait does.' }),
+  };
+  static override readonly examples = ['wn job retry nightly', 'wn job retry test-42 --wait'];
 
   protected readonly steer = retryJob;
+
+  protected override async execute(): Promise<Outcome<JobControlResult>> {
+    const repository = await this.repository();
+    const { replica } = repository;
+    const found = findJobOrThrow(replica, this.args.job);
+    const queued = await super.execute();
+    await noteOwnBuild(replica, found);
+    if (!('wait' in this.flags) || this.flags.wait !== true) return queued;
+    const { name } = found.job;
+    const isValueAsked = this.flags.get !== undefined;
+    const { exit, message } = await waitAndShowOutput(this.context, repository, name, isValueAsked);
+    const status = jobStatusByName(replica, name, this.context.clock.wallMs());
+    return new ResultWithExitCode(status, exit, message, 'failed');
+  }
 }

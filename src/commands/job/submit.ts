@@ -10,6 +10,7 @@ import {
   checkExecuteRight,
   checkScriptPath,
   commandJobSpec,
+  dependenciesOf,
   parseEnvAssignment,
   randomJobName,
   scriptJobSpec,
@@ -36,6 +37,9 @@ import { say } from '../../core/phrase.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
 import { askingAboutSecrets } from '../../app/workspace/secretQuestions.js';
 import { secretFlags } from '../../cli/options/commitCommand.js';
+import { noteOwnBuild } from '../../jobs/builds/ownBuilds.js';
+import { buildToRunOn } from '../../jobs/builds/stateOfBuilds.js';
+import { findJobOrThrow } from '../../jobs/client/findByName.js';
 
 interface SubmitResult extends JobStatus {
   /** False if a job with this key existed already. */
@@ -54,7 +58,8 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'Write the command after --. No shell reads it; if you need one, write -- sh -c "…".\n\n' +
     'With --at, each attempt gets a fresh folder with exactly the files of that revision, except ' +
     'jobs/. Use it for builds and tests. Over those files, it gets the outputs of the jobs in --after. ' +
-    'After exit code 0, the worker commits the files at each --output. It commits none, and the job fails, ' +
+    'With --after, HEAD means the sources of that build, and @ the newest. ' +
+    'After exit code 0, the worker commits the files at each --output, and deletes the built files that the command has removed. It commits none, and the job fails, ' +
     'if a build of a later state is there, or if one of them is a link, is ignored, looks like a secret, or was changed by a person since that revision. ' +
     'It also fails if nothing is at an --output. Workers and anchors whose wn lacks --at ' +
     'don’t run such a job.\n\n' +
@@ -71,7 +76,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'write,strong,execute.\n\n' +
     'With --wait, wn sends the job, waits for it, and exits with the command’s exit code, or with ' +
     '1 if it has none, or if the job can’t start because of a job in its --after. If you interrupt wn, the job goes on. ' +
-    'A terminal shows the job’s output as it comes. In a pipe, or with --json, --get or --quiet, a ' +
+    'wn shows the job’s output as it comes, in a pipe on stderr. With --json, --get or --quiet, a ' +
     'failure prints the last 20 lines to stderr instead.';
   static override readonly args = {
     program: Args.string({
@@ -171,6 +176,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     );
     const cleared = created ? null : findClearedKey(replica, name);
     if (cleared !== null) return this.clearedResult(name, command, cleared);
+    await noteOwnBuild(replica, findJobOrThrow(replica, name));
     const shown = (): SubmitResult => {
       return { ...jobStatusByName(replica, name, this.context.clock.wallMs()), created };
     };
@@ -216,6 +222,14 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const revision = await revisionUpTo(this.context, replica, at);
     const paths = output.map((path) => repository.newPath(path));
     const spec = stateSpecOf(repository, at, revision, paths);
+    const build = at === 'HEAD' ? buildToRunOn(replica, dependenciesOf(replica, this.flags)) : null;
+    if (build !== null) {
+      const { name, at: ofBuild } = build.job;
+      await this.notice(
+        `it runs on the sources of ${name}, ${ofBuild!.revision}; for the newest, write --at @`,
+      );
+      return { ...ofBuild!, output: paths };
+    }
     const isPresent = !revision.tag && includesAll(revision.frontier, frontierNow(replica.history));
     const changed = (isPresent ? (await own.status()).changes : [])
       .map(({ path }) => path)

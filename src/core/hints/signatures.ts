@@ -60,10 +60,12 @@ export interface Signatures {
   'job cancel': { args: [Word]; switches: never; options: 'timeout' };
   'job list': { args: []; switches: never; options: 'state' | 'limit' | 'n' | 'after' };
   'job logs': { args: [Word]; switches: 'follow' | 'f'; options: 'attempt' };
+  'job output': { args: [Word]; switches: 'failed'; options: 'to' };
   'job replay': { args: [Word, (Word | undefined)?]; switches: never; options: never };
-  'job retry': { args: [Word]; switches: never; options: 'timeout' };
+  'job retry': { args: [Word]; switches: 'wait'; options: 'timeout' };
   'job show': { args: [Word]; switches: never; options: never };
   'job submit': { args: [...Word[]]; switches: 'force' | 'wait'; options: 'input' | 'at' | 'output' | 'name' | 'key' | 'queue' | 'priority' | 'after' | 'timeout' | 'retries' | 'env' };
+  'job wait': { args: [Word, ...Word[]]; switches: never; options: never };
   'join': { args: [(Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?]; switches: 'fresh' | 'no-lan'; options: 'via' | 'as' | 'serve-command' | 'without' | 'config' | 'relay' };
   'leave': { args: []; switches: 'force' | 'dry-run'; options: never };
   'list': { args: [...Word[]]; switches: 'reverse' | 'deleted'; options: 'sort' | 'at' | 'limit' | 'n' | 'after' | 'fields' };

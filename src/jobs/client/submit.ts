@@ -151,9 +151,7 @@ export function commandJobSpec(
   if (at === null) return new Map<string, Value>([['command', command], ...settings]);
   // 0.7.0 ignores unknown keys. With `command`, its workers would run the job in their own folder.
   // In the same way, those of 0.8.0 would run `exec` without the outputs of the jobs before it.
-  const after = Object.fromEntries(
-    (flags.after ?? []).flatMap((name) => dependency(replica, name)),
-  );
+  const after = dependenciesOf(replica, flags);
   const getsOutputs = [...predecessorsOf(replica, after).values()].some(hasOutputs);
   return new Map<string, Value>([
     [getsOutputs ? 'execAfter' : 'exec', command],
@@ -190,6 +188,11 @@ function givenSettings(
 /** False if `after` names no job that still exists. A module then gets its files at once. */
 export function waitsForOtherJobs(replica: Replica, { after = [] }: JobSubmitFlags): boolean {
   return after.some((name) => dependency(replica, name).length > 0);
+}
+
+/** The ids of the jobs in `--after`, by name. */
+export function dependenciesOf(replica: Replica, { after = [] }: JobSubmitFlags): Job['after'] {
+  return Object.fromEntries(after.flatMap((name) => dependency(replica, name)));
 }
 
 /** The name and id of a job in `--after`. Nothing for a key whose job succeeded and was cleared. */

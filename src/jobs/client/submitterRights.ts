@@ -17,10 +17,14 @@ export function mayWritePath(replica: Replica, device: DeviceId | null, path: st
   return mayWrite && (known === path || hasRightAt(replica, device, 'create', known));
 }
 
+export function mayDeletePath(replica: Replica, device: DeviceId | null, path: string): boolean {
+  return hasRightAt(replica, device, 'delete', path);
+}
+
 function hasRightAt(
   { authority, view, root, ports }: Replica,
   device: DeviceId | null,
-  right: 'read' | 'write' | 'create',
+  right: 'read' | 'write' | 'create' | 'delete',
   path: string,
 ): boolean {
   const nodes = path === '' ? [root] : (view.entry(path)?.united ?? []);

@@ -86,13 +86,29 @@ export async function waitForOutput(
   warn: Warn,
 ): Promise<boolean> {
   const { replica } = repository;
-  const isComplete = (found: LoadedJob): boolean => !isOutputIncomplete(replica, found, attempt);
-  if (isComplete(findJobOrThrow(replica, name))) return true;
+  const isComplete = (): boolean =>
+    !isOutputIncomplete(replica, findJobOrThrow(replica, name), attempt);
+  return waitForArrival(context, repository, name, warn, isComplete);
+}
+
+/** Syncs until something that an ended job has committed is here, or `OUTPUT_WAIT_MS` are over. */
+export async function waitForArrival(
+  context: Context,
+  repository: Repository,
+  name: string,
+  warn: Warn,
+  isHere: () => boolean,
+): Promise<boolean> {
+  if (isHere()) return true;
   const untilMs = context.clock.monotonicMs() + OUTPUT_WAIT_MS;
-  const isOverdue = (): boolean => context.clock.monotonicMs() >= untilMs;
-  return isComplete(
-    await watchJob(context, repository, name, warn, (found) => isComplete(found) || isOverdue()),
+  await watchJob(
+    context,
+    repository,
+    name,
+    warn,
+    () => isHere() || context.clock.monotonicMs() >= untilMs,
   );
+  return isHere();
 }
 
 export interface JobExitStatus {

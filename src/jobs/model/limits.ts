@@ -8,6 +8,9 @@ export const JOB_RETRY_BACK_OFF = { firstMs: 1_000, maxMs: 3_600_000, factor: 4 
 /** Characters of an attempt's output that are kept from its beginning and from its end. */
 export const JOB_OUTPUT_HEAD_MAX = 128 * KIB;
 export const JOB_OUTPUT_TAIL_MAX = 128 * KIB;
+/** The changed files that a failed attempt keeps of its outputs. */
+export const JOB_FAILED_OUTPUT_BYTES_MAX = 64 * 1024 * KIB;
+export const JOB_FAILED_OUTPUT_FILES_MAX = 10_000;
 /** The length of a worker's lease on a job. Each renewal stays in the strong log for ever. */
 export const JOB_LEASE_MS = 30_000;
 /** The latest time that a date field can hold. A job that is due later waits for ever. */

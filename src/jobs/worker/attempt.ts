@@ -16,7 +16,9 @@ import { cancelDescendants } from '../client/cancel.js';
 import { isWasmPath } from '../engine/engine.js';
 import {
   cancelsDescendants,
+  changesForCommandEnd,
   changesForLateCancel,
+  changesForScriptEnd,
   type JobFieldUpdates,
   type Job,
   type StopReason,
@@ -87,6 +89,8 @@ export class Attempt {
   private stopReason: StopReason | null = null;
   private readonly jobRun: JobRunner;
   private readonly output = new BoundedOutput();
+  /** Set if the attempt has failed unstarted, because it would have run on an old file. */
+  private outdated: string | null = null;
   private storedText = '';
   private outputNode: NodeId | null = null;
   private cancelStore: () => void = () => undefined;
@@ -160,7 +164,7 @@ export class Attempt {
     const { context, group } = this.worker;
     const { token } = this.claim;
     const { timeoutMs } = this.options;
-    const { changes, more } = await this.jobRun.changes(this.stopReason, this.storedText.length);
+    const { changes, more } = await this.finalWrites();
     const write = async (result: JobFieldUpdates): Promise<JobFieldUpdates> => {
       // First, so that a retry doesn't run beside the jobs that this attempt submitted.
       if (cancelsDescendants(result)) {
@@ -176,6 +180,18 @@ export class Attempt {
       if (rethrowIfBug(error).code !== 'conflict') throw error;
       return write(changesForLateCancel(this.job, changes, context.clock.wallMs()));
     });
+  }
+
+  private finalWrites(): Promise<FinalWrites> {
+    const { job, outdated: reason } = this;
+    const ending = { stop: this.stopReason, printed: this.storedText.length };
+    if (reason === null) return this.jobRun.changes(ending.stop, ending.printed);
+    const nowMs = this.worker.context.clock.wallMs();
+    const changes =
+      job.script === null
+        ? changesForCommandEnd(job, { ...ending, exit: null, fault: reason }, nowMs)
+        : changesForScriptEnd(job, { end: 'failed', reason, final: false }, ending, nowMs);
+    return Promise.resolve({ changes, more: [] });
   }
 
   /** Stops the command or script. The first reason is kept, except that a cancellation replaces a time-out. */
@@ -195,13 +211,12 @@ export class Attempt {
   private async runToEnd(): Promise<void> {
     this.scheduleStore(STORE_OUTPUT_MS);
     const { at, script } = this.job;
-    const { leftovers, live } = this.worker;
+    const { leftovers } = this.worker;
     try {
-      if (at === null && !isWasmPath(script?.name ?? '')) {
-        for (const line of await leftovers.prepareFolder(live))
-          this.output.add(Buffer.from(`wn: ${line}\n`));
-      }
-      await this.jobRun.run();
+      if (at === null && !isWasmPath(script?.name ?? ''))
+        this.outdated = await leftovers.prepareFolder(this.worker, () => this.stopReason !== null);
+      if (this.outdated === null) await this.jobRun.run();
+      else this.output.add(Buffer.from(`wn: the job didn’t run, because ${this.outdated}\n`));
     } finally {
       this.hasEnded = true;
       this.cancelStore();

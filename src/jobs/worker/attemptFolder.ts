@@ -13,17 +13,27 @@ import {
   type JobFolder,
 } from '../../node/workDir/jobFolder.js';
 import type { StoredMoment } from '../../repo/tags/api.js';
-import { joinPath, whyUnsafePath } from '../../tree/paths/names.js';
+import {
+  joinPath,
+  matchesPathFilter,
+  whyUnsafePath,
+  type SkippedPath,
+} from '../../tree/paths/names.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
 import { fileHash } from '../../tree/text/renderFile.js';
 import { blockingPath } from '../../tree/write/onDisk.js';
 import type { LoadedJob } from '../client/load.js';
 import { decodeStoredState } from '../client/storedState.js';
 import type { JobStateSpec } from '../model/job.js';
-import { withHandedOn } from './handedOn.js';
-import { isSameVersion, keepBuild, type BuiltFile, type KeptBuild } from './keepBuild.js';
-import { notKept } from './outputFiles.js';
-import type { StateListing } from './stateFiles.js';
+import { withHandedOn } from '../builds/handedOn.js';
+import {
+  isSameVersion,
+  keepBuild,
+  type BuiltFile,
+  type KeptBuild,
+  type LeftOutput,
+} from './keepBuild.js';
+import type { StateListing } from '../builds/listing.js';
 import type { WorkerContext } from './workerContext.js';
 
 /** The content of a large file follows its commit, and its submitter may have gone offline. */
@@ -32,9 +42,18 @@ const ASK_AGAIN: BackOff = { firstMs: 250, maxMs: 10_000 };
 /** A shorter wait for the turn isn't worth a line. */
 const NOTED_TRY = 4;
 
+interface FoundOutput {
+  readonly files: Map<string, BuiltFile>;
+  readonly links: Set<string>;
+  readonly folders: Set<string>;
+  readonly unfit: SkippedPath[];
+}
+
 export class AttemptFolder {
   private made: JobFolder | null = null;
   private listing: StateListing = new Map();
+  /** The links of the listing that the folder lacks. */
+  private outside: ReadonlySet<string> = new Set();
 
   constructor(
     private readonly worker: WorkerContext,
@@ -58,6 +77,7 @@ export class AttemptFolder {
       outputs,
       signal,
     );
+    this.outside = new Set(outside);
     if (outside.length > 0)
       this.note(
         `its folder lacks the links that may lead out of the workspace: ${firstFew(outside)}`,
@@ -65,36 +85,43 @@ export class AttemptFolder {
     return this.made.files;
   }
 
-  /** The files that the command has left at the job's outputs, the changed ones first. Throws `invalid`. */
-  builtFiles(): readonly BuiltFile[] {
+  /** `missing` are the outputs at which the command has left nothing. */
+  leftOutput(): LeftOutput & { readonly missing: readonly string[] } {
     const dir = openFolder(this.worker.context, this.made!.files);
-    const files = new Map<string, BuiltFile>();
+    const found: FoundOutput = {
+      files: new Map(),
+      links: new Set(),
+      folders: new Set(),
+      unfit: [],
+    };
+    const missing: string[] = [];
     for (const top of this.spec.output) {
       const why = top === '' ? null : whyUnsafePath(top);
-      if (why !== null) throw notKept(top, `its name ${why}`);
-      const above = blockingPath(dir, top, 'folder');
-      if (above !== null && above !== top) throw notKept(top, `${above} is not a folder`);
-      if (dir.stat(top) === null)
-        throw new WnError('invalid', `the command ran in the top folder, and has left no ${top}`);
-      for (const file of this.filesAt(dir, top)) files.set(file.path, file);
+      const above = why === null ? blockingPath(dir, top, 'folder') : null;
+      if (above !== null && above !== top)
+        found.unfit.push({ path: top, why: `${above} is not a folder` });
+      else if (why === null && dir.stat(top) === null) missing.push(top);
+      else this.collect(dir, top, found);
     }
+    const all = [...found.files.values()];
     const isAsGiven = ({ version, given }: BuiltFile): boolean => isSameVersion(version, given);
-    const changed = [...files.values()].filter((file) => !isAsGiven(file));
-    return [...changed, ...[...files.values()].filter(isAsGiven)];
+    const given = [...this.listing].flatMap(([path, { version }]) =>
+      version !== undefined && matchesPathFilter(path, this.spec.output) && !this.outside.has(path)
+        ? path
+        : [],
+    );
+    const files = [...all.filter((file) => !isAsGiven(file)), ...all.filter(isAsGiven)];
+    return { ...found, files, links: [...found.links], given: new Set(given), missing };
   }
 
   /** Tries again while other jobs come first or the anchors are away. Null after an abort. */
-  async keep(
-    files: readonly BuiltFile[],
-    turn: number,
-    signal: AbortSignal,
-  ): Promise<KeptBuild | null> {
+  async keep(output: LeftOutput, turn: number, signal: AbortSignal): Promise<KeptBuild | null> {
     const { worker, found } = this;
     for (let tries = 1; !signal.aborted; tries++) {
       // Only a current copy shows whether somebody has changed these files.
       const behind = await worker.catchUp().catch(rethrowIfBug);
       if (signal.aborted) break;
-      const kept = behind ?? (await keepBuild(worker, found, files, turn).catch(rethrowIfBug));
+      const kept = behind ?? (await keepBuild(worker, found, output, turn).catch(rethrowIfBug));
       if (!(kept instanceof WnError)) return kept;
       const isOver = kept.code === 'not_found' && tries * ASK_AGAIN.maxMs > ARRIVAL_MS;
       if (isOver || (behind === undefined && kept.code !== 'busy' && kept.code !== 'not_found'))
@@ -147,31 +174,43 @@ export class AttemptFolder {
   }
 
   /** A file in a new private folder counts as private, because the worker commits only files. */
-  private *filesAt(dir: WorkDir, path: string, isShut = false): Generator<BuiltFile> {
+  private collect(dir: WorkDir, path: string, found: FoundOutput, isShut = false): void {
     const why = path === '' ? null : whyUnsafePath(path);
-    if (why !== null) throw notKept(path, `its name ${why}`);
+    if (why !== null) return void found.unfit.push({ path, why: `its name ${why}` });
     const stat = dir.stat(path);
+    const { type, version } = this.listing.get(path) ?? {};
     if (stat?.kind === 'folder') {
-      const shuts = isShut || (stat.isPrivate === true && path !== '' && !this.listing.has(path));
+      found.folders.add(path);
+      const shuts = isShut || (stat.isPrivate === true && path !== '' && type === undefined);
       for (const { name, kind } of (dir.list(path) ?? []).toSorted((a, b) =>
         a.name < b.name ? -1 : 1,
       )) {
-        if (kind === 'other')
-          throw notKept(joinPath(path, name), 'it is no regular file, or its name isn’t UTF-8');
-        yield* this.filesAt(dir, joinPath(path, name), shuts);
+        if (kind !== 'other') this.collect(dir, joinPath(path, name), found, shuts);
+        else
+          found.unfit.push({
+            path: joinPath(path, name),
+            why: 'it is no regular file, or its name isn’t UTF-8',
+          });
       }
-    } else if (stat !== null) {
-      const { type, version } = this.listing.get(path) ?? {};
-      const given = type === stat.kind ? version : undefined;
-      if (stat.kind === 'symlink' && fileHash(utf8(dir.readLink(path) ?? '')) === given?.hash)
-        return;
-      if (stat.kind !== 'file')
-        throw notKept(path, stat.kind === 'symlink' ? 'it is a link' : 'it is no regular file');
+    } else if (stat?.kind === 'file') {
       const { executable } = stat;
       const data = { byteLength: stat.size, pieces: () => dir.readPieces(path) };
       const isPrivate = isShut || stat.isPrivate === true;
       const now = { hash: hashOfFile(dir, path) ?? '', isExecutable: executable };
-      yield { path, data, isEdit: false, executable, isPrivate, version: now, given: version };
-    }
+      found.files.set(path, {
+        path,
+        data,
+        isEdit: false,
+        executable,
+        isPrivate,
+        version: now,
+        given: version,
+      });
+    } else if (stat?.kind === 'symlink') {
+      const isAsGiven =
+        type === 'symlink' && fileHash(utf8(dir.readLink(path) ?? '')) === version?.hash;
+      if (isAsGiven) found.links.add(path);
+      else found.unfit.push({ path, why: 'it is a link' });
+    } else if (stat !== null) found.unfit.push({ path, why: 'it is no regular file' });
   }
 }

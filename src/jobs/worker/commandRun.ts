@@ -12,8 +12,9 @@ import {
 import type { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { JobEnvAndOutput, JobRunner } from './attempt.js';
 import { AttemptFolder } from './attemptFolder.js';
-import { BUILT_FIELD } from './builds.js';
-import { TURN_FIELD } from './keepBuild.js';
+import { keepFailedOutput } from './failedOutput.js';
+import { notKept } from './outputFiles.js';
+import { TURN_FIELD, type KeptBuild } from './keepBuild.js';
 import { toShownText } from './stepArguments.js';
 import type { WorkerContext } from './workerContext.js';
 
@@ -23,6 +24,7 @@ export class CommandRun implements JobRunner {
   /** Null if the command couldn't be started. */
   private exit: number | null = null;
   private fault: string | undefined;
+  private stopReason: StopReason | null = null;
   private ofBuild: JobFieldUpdates = {};
 
   constructor(
@@ -53,13 +55,8 @@ export class CommandRun implements JobRunner {
       const unset = worker.context.env['WN_DIR'] === undefined ? {} : { WN_DIR: '' };
       if (!signal.aborted) await this.runCommand({ ...unset, ...env, PWD: path, WN_TASK }, path);
       cancelTimeout();
-      if (this.exit !== 0 || signal.aborted || at.output.length === 0) return;
-      const files = folder.builtFiles();
-      const turn = await this.environment.writeFields({ [TURN_FIELD]: found.job.attempt });
-      this.ofBuild = { [TURN_FIELD]: null };
-      const kept = await folder.keep(files, turn, signal);
-      if (kept !== null) this.ofBuild = { ...this.ofBuild, [BUILT_FIELD]: kept.state };
-      for (const file of kept?.paths ?? []) note(`committed ${file}`);
+      if (this.exit === 0 && !signal.aborted && at.output.length > 0)
+        this.noteKept(await this.keepBuild(folder), note);
     } catch (error) {
       const { message } = rethrowIfBug(error);
       this.fault = toShownText(
@@ -68,8 +65,47 @@ export class CommandRun implements JobRunner {
       if (!signal.aborted) note(this.fault);
     } finally {
       cancelTimeout();
+      if (this.hasFailed && at.output.length > 0) await this.keepAfterFailure(folder, note);
       await folder.remove();
     }
+  }
+
+  /** False if the command never ran, and if another worker will run it. */
+  private get hasFailed(): boolean {
+    if (this.exit === null || (this.stopReason ?? 'timeout') !== 'timeout') return false;
+    return this.exit !== 0 || this.fault !== undefined || this.stopReason === 'timeout';
+  }
+
+  private async keepBuild(folder: AttemptFolder): Promise<KeptBuild | null> {
+    const output = folder.leftOutput();
+    const [[unfit], [missing]] = [output.unfit, output.missing];
+    if (unfit !== undefined) throw notKept(unfit.path, unfit.why);
+    if (missing !== undefined)
+      throw new WnError('invalid', `the command ran in the top folder, and has left no ${missing}`);
+    const turn = await this.environment.writeFields({ [TURN_FIELD]: this.found.job.attempt });
+    this.ofBuild = { [TURN_FIELD]: null };
+    return folder.keep(output, turn, this.stopping.signal);
+  }
+
+  private async keepAfterFailure(
+    folder: AttemptFolder,
+    note: (line: string) => void,
+  ): Promise<void> {
+    const { worker, found } = this;
+    try {
+      // The copy may lack the job, and rights may have ended while it ran.
+      await worker.catchUp();
+      // No later purge would find the outputs of a purged job.
+      if (worker.repository.replica.purges.scope.nodes.has(found.node)) return;
+      this.noteKept(await keepFailedOutput(worker, found, folder.leftOutput()), note);
+    } catch (error) {
+      note(`its output files weren’t kept: ${rethrowIfBug(error).message}`);
+    }
+  }
+
+  private noteKept(kept: KeptBuild | null, note: (line: string) => void): void {
+    this.ofBuild = { ...this.ofBuild, ...kept?.fields };
+    for (const line of kept?.notes ?? []) note(line);
   }
 
   private async runCommand(env: JobEnvAndOutput['env'], folder?: string): Promise<void> {
@@ -85,7 +121,8 @@ export class CommandRun implements JobRunner {
     }
   }
 
-  stop(withinMs: number): void {
+  stop(withinMs: number, reason: StopReason): void {
+    this.stopReason = reason;
     this.stopping.abort();
     this.command?.stop('SIGTERM', withinMs);
   }

@@ -4,25 +4,36 @@ import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt, pathKey } from '../../crdt/registry.js';
 import { commitOfStamp, frontierNow, includes } from '../../repo/history/api.js';
-import { hasOpsBeyond, type Moment } from '../../repo/past/api.js';
+import { hasOpsBeyond, stateAtMomentSync, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { describeMoment } from '../../repo/tags/api.js';
-import { matchesPathFilter, overlapsPathFilter } from '../../tree/paths/names.js';
-import { renderNode } from '../../tree/text/renderFile.js';
+import {
+  foldersAboveAny,
+  matchesPathFilter,
+  overlapsPathFilter,
+  type SkippedPath,
+} from '../../tree/paths/names.js';
+import { fileFactsOf } from '../../tree/text/taggedFiles.js';
 import { loadJobs, type LoadedJob } from '../client/load.js';
 import { hasOutputs, predecessorsOf } from '../client/predecessors.js';
 import { encodeStoredState } from '../client/storedState.js';
 import {
   BuildHistory,
+  BUILT_FIELD,
   compareStates,
   stateOfJob,
   stateWithBuild,
   type StateOrder,
-} from './builds.js';
-import { commitOutputFiles, notKept, type OutputFile } from './outputFiles.js';
-import type { JobFileVersion } from './stateFiles.js';
+} from '../builds/builds.js';
+import { commitOutputFiles, notKept, whyNotDeleted, type OutputFile } from './outputFiles.js';
 import type { WorkerContext } from './workerContext.js';
 import { momentsByNode } from '../../tree/paths/nodeMoments.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { FormerPaths } from '../../tree/paths/formerPath.js';
+import type { JobFileVersion } from '../builds/listing.js';
+import { filesAt, filesLeftBy, LEFT_FIELD, storeOutputRecord } from '../builds/outputRecord.js';
+import type { JobFieldUpdates } from '../model/job.js';
 
 /** Has the attempt that is about to commit. Jobs with one output take turns, in the order of these writes. */
 export const TURN_FIELD = 'committing';
@@ -43,10 +54,30 @@ export function isSameVersion(
   return a?.hash === b?.hash && a?.isExecutable === b?.isExecutable;
 }
 
+/** What a command has left at its outputs. */
+export interface LeftOutput {
+  /** The changed ones come first. */
+  readonly files: readonly BuiltFile[];
+  /** The links that are as the job got them. */
+  readonly links: readonly string[];
+  /** What can't be kept, such as a new link. */
+  readonly unfit: readonly SkippedPath[];
+  /** The files and links that the job got at its outputs. */
+  readonly given: ReadonlySet<string>;
+  readonly folders: ReadonlySet<string>;
+}
+
 export interface KeptBuild {
-  readonly paths: readonly string[];
-  /** For the job's field `built`. */
-  readonly state: string;
+  /** Lines for the job's output. */
+  readonly notes: readonly string[];
+  readonly fields: JobFieldUpdates;
+}
+
+/** Call it after the last commit. `left` is from `storeOutputRecord`. */
+export function recordedBuild(replica: Replica, left: string, notes: readonly string[]): KeptBuild {
+  const [frontier, strongIndex] = [frontierNow(replica.history), replica.strong.index];
+  const now = describeMoment(replica, { frontier, strongIndex, time: 0n, strong: null });
+  return { notes, fields: { [BUILT_FIELD]: encodeStoredState(now), [LEFT_FIELD]: left } };
 }
 
 /**
@@ -56,7 +87,7 @@ export interface KeptBuild {
 export function keepBuild(
   { repository, live }: WorkerContext,
   found: LoadedJob,
-  files: readonly BuiltFile[],
+  output: LeftOutput,
   turn: number,
 ): Promise<KeptBuild> {
   const { own, replica } = repository;
@@ -65,15 +96,42 @@ export function keepBuild(
     if (replica.strong.index < turn) throw new WnError('busy', 'this copy isn’t up to date');
     const rivals = new Rivals(replica, found);
     const others = rivals.otherBuilds(turn);
+    const { files, links } = output;
     const outputs = files.filter((file) => rivals.isToWrite(file));
     // A later build may have changed no file, so the files alone can't tell.
     for (const other of others) rivals.requireEarlier(other);
-    await commitOutputFiles(repository, found, outputs);
-    const frontier = frontierNow(replica.history);
-    const strongIndex = replica.strong.index;
-    const now = describeMoment(replica, { frontier, strongIndex, time: 0n, strong: null });
-    return { paths: outputs.map(({ path }) => path), state: encodeStoredState(now) };
+    const left = new Set([...files.map(({ path }) => path), ...links]);
+    const unleft = filesAt(replica, found.job.at!.output).filter(({ path }) => !left.has(path));
+    const { removed, notes } = rivals.removals(repository, unleft, output.given, others);
+    const written = new Set(outputs.map(({ path }) => path));
+    const asGiven = files.flatMap(({ path, version }) =>
+      written.has(path) || isSameVersion(presentVersion(replica, path), version) ? [] : path,
+    );
+    const folders = [...foldersAboveAny(removed)].filter(
+      (path) => !output.folders.has(path) && matchesPathFilter(path, found.job.at!.output),
+    );
+    await commitOutputFiles(repository, found, outputs, { files: removed, folders });
+    const foreign = filesAt(replica, found.job.at!.output).flatMap(({ path }) =>
+      left.has(path) ? [] : path,
+    );
+    const record = await storeOutputRecord(own, found, {
+      foreign,
+      asGiven: [...asGiven, ...links],
+    });
+    return recordedBuild(replica, record, [
+      ...outputs.map(({ path }) => `committed ${path}`),
+      ...removed.map((path) => `deleted ${path}`),
+      ...notes,
+    ]);
   });
+}
+
+/** Undefined unless the workspace has a file there. */
+function presentVersion(replica: Replica, path: string): JobFileVersion | undefined {
+  const entry = replica.view.entry(path);
+  if (entry?.type !== 'file') return undefined;
+  const { hash, isExecutable } = fileFactsOf(replica, entry);
+  return { hash, isExecutable };
 }
 
 /** Judges what others have put at a job's outputs since its state. */
@@ -81,6 +139,7 @@ class Rivals {
   private readonly state: Moment;
   private readonly stateOf: (node: NodeId) => Moment;
   private readonly history: BuildHistory;
+  private former: FormerPaths | undefined;
   private readonly predecessors: readonly LoadedJob[];
   private readonly orders = new Map<string, StateOrder>();
   /** By the ids of two other jobs. A build has many files, and each asks the same question. */
@@ -119,12 +178,9 @@ class Rivals {
   isToWrite({ path, version, given }: BuiltFile): boolean {
     const { replica } = this;
     const entry = replica.view.entry(path);
-    const shown = entry && renderNode(replica, entry.node, path);
-    if (entry?.type === 'file' && shown === null)
-      throw new WnError('not_found', `the content of ${path} hasn’t arrived here`);
-    const present =
-      shown?.type === 'file' ? { hash: shown.hash, isExecutable: shown.executable } : undefined;
+    const present = presentVersion(replica, path);
     if (isSameVersion(present, version)) return false;
+    if (entry === null && given !== undefined && this.isDeletedByJob(path)) return true;
     if (entry !== null && isSameVersion(version, given)) this.requireNoLaterBuild(entry.node, path);
     const builder = entry && this.builderSince(entry.node);
     const order = builder && this.requireEarlier(builder, path);
@@ -140,6 +196,51 @@ class Rivals {
     const [giver] = given === undefined ? [] : this.giversOf(path);
     if (giver === undefined || this.history.lastWrite(replica, entry.node) !== null) return true;
     throw notKept(path, `somebody has changed it since ${giver.job.name} has built it`);
+  }
+
+  /** Jobs of one state, as in a matrix, may each empty their folder, and still keep each other's files. */
+  private isDeletedByJob(path: string): boolean {
+    const changedAt = (each: NodeId): string => this.replica.view.record(each).updated ?? '';
+    const [node] = (this.former ??= new FormerPaths(this.replica))
+      .at(path)
+      .toSorted((a, b) => (changedAt(a) < changedAt(b) ? 1 : -1));
+    return node !== undefined && this.history.lastWrite(this.replica, node) !== null;
+  }
+
+  /** Of the files at the outputs that the command hasn't left, those that go. `others` are from `otherBuilds`. */
+  removals(
+    repository: Repository,
+    unleft: readonly ViewEntry[],
+    given: ReadonlySet<string>,
+    others: readonly LoadedJob[],
+  ): { readonly removed: readonly string[]; readonly notes: readonly string[] } {
+    const { replica, found, history } = this;
+    const siblings =
+      unleft.length === 0 ? [] : others.filter((other) => this.requireEarlier(other) === 'same');
+    const ofSiblings = new Set(
+      siblings.flatMap((other) => {
+        const built = stateAtMomentSync(replica, stateWithBuild(replica, other));
+        const { entries, asGiven } = filesLeftBy(replica, other, built);
+        return [...entries.map(({ path }) => path), ...asGiven];
+      }),
+    );
+    const [removed, notes]: [string[], string[]] = [[], []];
+    for (const { path, node } of unleft.filter((entry) => !ofSiblings.has(entry.path))) {
+      const builder = this.builderSince(node);
+      const order = builder && this.requireEarlier(builder, path);
+      // The command has never seen this file. It goes only if this job replaces that whole output.
+      const isReplaced = (top: string): boolean =>
+        matchesPathFilter(path, [top]) && found.job.at!.output.includes(top);
+      if (order === 'same' || !(given.has(path) || builder?.job.at!.output.some(isReplaced)))
+        continue;
+      const why =
+        history.onlyWrite(node) === null
+          ? 'no job has written it'
+          : whyNotDeleted(repository, found, path);
+      if (why === null) removed.push(path);
+      else notes.push(`${path} stays in the workspace, because ${why}`);
+    }
+    return { removed, notes };
   }
 
   private isInState(node: NodeId): boolean {

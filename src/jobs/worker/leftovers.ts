@@ -3,10 +3,9 @@
  * keeps a commit from being written. Otherwise later jobs would succeed on the old file.
  */
 import { join } from 'node:path';
-import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { adviceOf } from '../../core/errors.js';
+import { adviceOf, rethrowIfBug } from '../../core/errors.js';
 import { printText } from '../../core/phrase.js';
 import type { FileStat } from '../../core/ports.js';
 import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
@@ -18,13 +17,23 @@ import { statIfReadable } from '../../tree/write/onDisk.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import { CommandTimes } from './commandTimes.js';
+import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
+import { sleep } from '../../core/retry.js';
 
 const NAMED_MAX = 10;
+/** The content of a large file follows its commit. */
+const CONTENT_WAIT_MS = 10 * 60_000;
 
 export interface UnwrittenFiles {
   /** The first few. */
   readonly named: readonly { readonly path: string; readonly why: string }[];
   readonly total: number;
+}
+
+interface FolderUser {
+  readonly context: Context;
+  readonly live: LiveWorkspace;
+  readonly catchUp: () => Promise<unknown>;
 }
 
 export class CommandLeftovers {
@@ -74,19 +83,29 @@ export class CommandLeftovers {
     return { named: named.slice(0, NAMED_MAX), total: total + this.incomplete.length };
   }
 
-  /** Call it before a job that uses the folder. Returns lines for its output. */
-  async prepareFolder(live: LiveWorkspace): Promise<readonly string[]> {
+  /** Call it before a job that uses the folder. Returns why the job must not run there, or null. */
+  async prepareFolder(
+    { live, catchUp, context }: FolderUser,
+    isStopped: () => boolean,
+  ): Promise<string | null> {
     if (this.times.isLong) await live.write(() => this.shortenTimes());
-    if (this.unwritten.total === 0) return [];
-    // The command that has left a file may have ended since the last update.
-    live.files.schedule();
-    await live.files.drain();
+    const untilMs = context.clock.monotonicMs() + CONTENT_WAIT_MS;
+    while (this.unwritten.total > 0) {
+      // The command that has left a file may have ended since the last update.
+      live.files.schedule();
+      await live.files.drain();
+      if (this.incomplete.length === 0 || isStopped() || context.clock.monotonicMs() > untilMs)
+        break;
+      await sleep(context.clock, 1_000);
+      await catchUp().catch(rethrowIfBug);
+    }
     const { named, total } = this.unwritten;
-    const more = total - named.length;
-    return [
-      ...named.map(({ path, why }) => `${path} isn’t up to date on this worker: ${why}`),
-      ...(more > 0 ? [`nor are ${more} more files`] : []),
-    ];
+    const outdated = named.filter(({ path }) => isOutsideJobs(path));
+    const [first] = outdated;
+    if (first === undefined) return null;
+    const more = total - (named.length - outdated.length) - 1;
+    const others = more > 0 ? `; nor are ${more} more files` : '';
+    return `${first.path} isn’t up to date on this worker: ${first.why}${others}`;
   }
 
   private async shortenTimes(): Promise<void> {

@@ -16,13 +16,16 @@ import type { Repository } from '../../app/workspace/repository.js';
 import { hashOfContent } from '../client/attachments.js';
 import { submitterOf, type LoadedJob } from '../client/load.js';
 import { committedHash } from '../client/moduleInputs.js';
-import { mayWritePath } from '../client/submitterRights.js';
+import { mayDeletePath, mayWritePath } from '../client/submitterRights.js';
 import type { ModuleOutputFile, Program } from '../engine/engine.js';
 import { piecesOf, type BytesOrPieces } from '../engine/fileContent.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import type { WorkerContext } from './workerContext.js';
 import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import { saltOfOutputs } from '../builds/builds.js';
 
 export interface OutputFile extends ModuleOutputFile {
   /** The file that the module got at this path, if it got one. */
@@ -53,40 +56,78 @@ export async function commitModuleOutputs(
   return outputs.map(({ path }) => path);
 }
 
+/** What a command has removed, and jobs had written. */
+export interface Removals {
+  readonly files: readonly string[];
+  /** Each goes if it becomes empty. A folder comes after those below it. */
+  readonly folders: readonly string[];
+}
+
 /** Call it in `live.commit`, on updated files. Throws `invalid` and commits none if one may not be kept. */
 export async function commitOutputFiles(
   repository: Repository,
-  { node, job }: LoadedJob,
+  found: LoadedJob,
   outputs: readonly OutputFile[],
+  removals: Removals = { files: [], folders: [] },
 ): Promise<void> {
-  if (outputs.length === 0) return;
+  if (outputs.length + removals.files.length === 0) return;
   const { replica } = repository;
-  const submitter = submitterOf(replica, node);
+  const submitter = submitterOf(replica, found.node);
+  const freed = new Set([...removals.files, ...removals.folders]);
   for (const output of outputs) {
     const why =
-      whyNoPlaceForFile(repository, output.path) ??
-      (mayWritePath(replica, submitter, output.path) ? null : 'its submitter may not write it') ??
-      (mayWritePath(replica, replica.device, output.path) ? null : 'its worker may not write it') ??
-      whyWorkWouldBeLost(repository, output, job.submittedMs);
+      whyNoPlaceForFile(repository, output.path, freed) ??
+      whyNoRightTo(replica, submitter, output.path) ??
+      (freed.has(output.path)
+        ? null
+        : whyWorkWouldBeLost(repository, output, found.job.submittedMs));
     if (why !== null) throw notKept(output.path, why);
   }
-  await writeAllOrNone(repository, outputs, FILE_MESSAGES.jobOutputs(job.name));
+  await writeAllOrNone(repository, found, outputs, removals);
+}
+
+export function whyNoRightTo(
+  replica: Replica,
+  submitter: DeviceId | null,
+  path: string,
+): string | null {
+  if (!mayWritePath(replica, submitter, path)) return 'its submitter may not write it';
+  return mayWritePath(replica, replica.device, path) ? null : 'its worker may not write it';
+}
+
+export function whyNotDeleted(
+  { replica, own }: Repository,
+  { node }: LoadedJob,
+  path: string,
+): string | null {
+  const devices = [submitterOf(replica, node), replica.device];
+  if (!devices.every((device) => mayDeletePath(replica, device, path)))
+    return 'the submitter or the worker may not delete it';
+  const isCommitted = hashOfFile(own.dir, path) === committedHash(replica, path);
+  return isCommitted ? null : 'the worker has another version on its disk';
 }
 
 /** Only a commit finds some reasons against a file, such as a strong field. So this can undo its writes. */
 async function writeAllOrNone(
   repository: Repository,
+  { node, job }: LoadedJob,
   outputs: readonly OutputFile[],
-  message: string,
+  removals: Removals,
 ): Promise<void> {
   const { own, replica } = repository;
   const under = outputs.map(({ path }) => path);
+  const gone: string[] = [];
   const undos: (readonly [OutputFile, () => void])[] = [];
   const onRefused = ({ path, why, looksLike }: SkippedPath): never => {
     // The repair is for somebody who edits files.
     throw notKept(path, looksLike ? `it looks like ${looksLike}` : adviceOf(why).message);
   };
   try {
+    for (const path of removals.files) {
+      own.dir.remove(path);
+      gone.push(path);
+    }
+    const emptied = removals.folders.filter((path) => own.dir.removeFolder(path));
     for (const output of outputs) {
       const undo = prepareUndo(repository, output);
       const { path, data, executable, isPrivate } = output;
@@ -97,12 +138,16 @@ async function writeAllOrNone(
       undos.push([output, undo]);
     }
     // The job made these files on purpose, so the size limit for new files doesn't apply.
-    await own.commit({ message, under, force: true, onRefused });
+    await own.commit({
+      ...{ message: FILE_MESSAGES.jobOutputs(job.name), saltPrefix: saltOfOutputs(node) },
+      ...{ under: [...new Set([...under, ...gone, ...emptied])], force: true, onRefused },
+    });
   } catch (thrown) {
     const error = rethrowIfBug(thrown);
     for (const [{ path, data }, undo] of undos.reverse()) {
       if (committedHash(replica, path) !== hashOfContent(data)) undo();
     }
+    for (const path of gone) writeCommitted(repository, path);
     // Any other code would end the worker.
     throw error.code === 'invalid'
       ? error
@@ -113,10 +158,8 @@ async function writeAllOrNone(
 }
 
 /** `whyWorkWouldBeLost` has checked that a file at this path is the committed one, the input or the output. */
-function prepareUndo(
-  { replica, own: { dir } }: Repository,
-  { path, input }: OutputFile,
-): () => void {
+function prepareUndo(repository: Repository, { path, input }: OutputFile): () => void {
+  const { dir } = repository.own;
   const saved = hashOfFile(dir, path);
   if (saved === null) {
     const newFolders: string[] = [];
@@ -128,15 +171,25 @@ function prepareUndo(
     };
   }
   return () => {
-    const entry = replica.view.entry(path);
-    const committed = entry && renderNode(replica, entry.node, path);
     if (input !== undefined && hashOfContent(input) === saved) dir.write(path, piecesOf(input));
-    else if (committed?.type === 'file')
-      dir.write(path, committed.pieces(), { executable: committed.executable });
+    else writeCommitted(repository, path);
   };
 }
 
-function whyNoPlaceForFile({ own: { dir } }: Repository, path: string): string | null {
+function writeCommitted({ replica, own }: Repository, path: string): void {
+  const entry = replica.view.entry(path);
+  const committed = entry && renderNode(replica, entry.node, path);
+  if (committed?.type !== 'file') return;
+  const { executable, isPrivate } = committed;
+  own.dir.write(path, committed.pieces(), { executable, ...(isPrivate && { isPrivate }) });
+}
+
+/** `freed` are the paths that go before the file is written. */
+function whyNoPlaceForFile(
+  { own: { dir } }: Repository,
+  path: string,
+  freed: ReadonlySet<string>,
+): string | null {
   const why = whyUnsafePath(path);
   if (why !== null) return `its name ${why}`;
   const names = splitPath(path);
@@ -145,7 +198,9 @@ function whyNoPlaceForFile({ own: { dir } }: Repository, path: string): string |
   for (let depth = 1; depth <= names.length; depth++) {
     const part = names.slice(0, depth).join('/');
     const wanted = part === path ? 'file' : 'folder';
-    if ((dir.stat(part)?.kind ?? wanted) !== wanted) return `${part} is not a ${wanted}`;
+    const { kind = wanted } = dir.stat(part) ?? {};
+    if (kind !== wanted && freed.has(part)) break;
+    if (kind !== wanted) return `${part} is not a ${wanted}`;
     if (wanted === 'folder' && dir.stat(`${part}/.wn`) !== null) return `${part} is a workspace`;
   }
   return null;

@@ -6,88 +6,26 @@ import * as fs from 'node:fs';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
-import type { NodeId } from '../../core/model/ids.js';
-import type { NodeType } from '../../core/model/op.js';
 import { sleep } from '../../core/retry.js';
-import { writeFully } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { withUmask } from '../../node/disk/umask.js';
-import { newFileMode } from '../../node/workDir/workFile.js';
-import type { BlobRef } from '../../repo/blobs/api.js';
 import {
   possiblyDifferingNodes,
   stateAtMomentSync,
   type Moment,
   type StateAtMoment,
 } from '../../repo/past/api.js';
-import type { Replica } from '../../repo/replica.js';
 import { momentOfState, type StoredMoment } from '../../repo/tags/api.js';
-import type { ViewEntry } from '../../repo/view.js';
-import {
-  linkStaysInWorkspace,
-  matchesPathFilter,
-  parentPath,
-  whyUnsafePath,
-} from '../../tree/paths/names.js';
-import { originalOfTwin } from '../../tree/write/unwrittenLinks.js';
+import { linkStaysInWorkspace } from '../../tree/paths/names.js';
 import { renderNode, type RenderedNode } from '../../tree/text/renderFile.js';
-import { JOBS_FOLDER } from '../model/job.js';
-import { BuildHistory, isOnlyOfJobs, type BuildWrite } from './builds.js';
+import { isOnlyOfJobs } from '../builds/builds.js';
+import { fileDates } from '../builds/fileDates.js';
+import { listingOf, writeEntry, type ListedFile, type StateListing } from '../builds/listing.js';
 
 const CACHED_BYTES_MAX = 64 * 1024 * 1024;
 const CACHED_MS = 5 * 60_000;
 /** Then the worker renews its claims, and serves its other jobs. */
 const SLICE_MS = 200;
-const DAY_MS = 24 * 3_600_000;
-const YEAR_MS = 365 * DAY_MS;
-const OWN_OUTPUT_MS = 10 * YEAR_MS;
-
-/** Earlier builds are older than all sources, so that `make` builds them again. They keep their order. */
-export function builtLongAgoMs({ timeMs }: BuildWrite): number {
-  return timeMs - YEAR_MS;
-}
-
-/**
- * Makes a job's own outputs older than its sources, also if a person has last committed an output, or
- * a job has last written a source. Those that jobs have built are the oldest files of all.
- */
-function datesOfOutputs(
-  listing: StateListing,
-  outputs: readonly string[],
-  nowMs: number,
-): ReadonlyMap<string, number> {
-  const dated = (file: ListedFile): number =>
-    file.dateMs === null ? nowMs - DAY_MS : file.dateMs - OWN_OUTPUT_MS;
-  // What a job before this one has built from the same state is current.
-  const isDated = (path: string, { from, dateMs }: ListedFile): boolean =>
-    matchesPathFilter(path, outputs) && (from === undefined || dateMs !== null);
-  const dates = new Map<string, number>();
-  if (outputs.length === 0) return dates;
-  for (const [path, file] of listing) if (isDated(path, file)) dates.set(path, dated(file));
-  return dates;
-}
-
-export interface JobFileVersion {
-  readonly hash: string;
-  readonly isExecutable: boolean;
-}
-
-export interface ListedFile {
-  readonly node: NodeId;
-  readonly type: NodeType;
-  readonly blob: BlobRef | null;
-  /** The time that the file gets. Null for the present. */
-  readonly dateMs: number | null;
-  /** The state that has the file, if that isn't the job's own. */
-  readonly from?: Moment;
-  /** Set once the file was written. */
-  version?: JobFileVersion;
-  /** Absent for a blob, and beyond the limit of memory. */
-  shown?: RenderedNode | undefined;
-}
-
-/** By path. A folder comes before its entries. */
-export type StateListing = ReadonlyMap<string, ListedFile>;
 
 interface CachedState {
   readonly state: StateAtMoment;
@@ -136,6 +74,7 @@ export class StateFiles {
     const { clock, umask } = this.live.context;
     const { replica } = this.live.repository;
     const entries = listing.entries();
+    const dates = await this.live.read(() => fileDates(replica, listing, outputs));
     let room = CACHED_BYTES_MAX;
     const writeSlice = (): boolean => {
       const states = new Map<Moment | undefined, StateAtMoment>();
@@ -151,7 +90,7 @@ export class StateFiles {
         if (shown === null) throw new WnError('not_found', `the content of ${path} isn’t here`);
         if (shown.type === 'symlink' && !linkStaysInWorkspace(path, shown.target))
           outside.add(path);
-        else writeEntry(folder, path, shown);
+        else writeEntry(`${folder}/${path}`, shown, dates.get(path));
         if (shown.type !== 'folder')
           file.version = {
             hash: shown.hash,
@@ -167,14 +106,10 @@ export class StateFiles {
       fs.mkdirSync(folder);
       while (!signal.aborted && (await this.live.read(() => withUmask(umask, writeSlice))))
         await sleep(clock, 0);
-      if (!signal.aborted)
-        dateEarlierBuilds(
-          folder,
-          outside.size === 0
-            ? listing
-            : new Map([...listing].filter(([path]) => !outside.has(path))),
-          datesOfOutputs(listing, outputs, clock.wallMs()),
-        );
+      // Each new entry has changed the time of its folder.
+      for (const [path, ms] of signal.aborted ? [] : dates)
+        if (listing.get(path)!.type === 'folder')
+          fs.utimesSync(`${folder}/${path}`, ms / 1_000, ms / 1_000);
       return [...outside];
     } catch (error) {
       throw toFileError(error, folder);
@@ -194,67 +129,9 @@ export class StateFiles {
   }
 }
 
-/** Takes the files whose worknodes haven't changed from `last`. */
-function listingOf(
-  replica: Replica,
-  state: StateAtMoment,
-  last: StateListing | undefined,
-  changed: ReadonlySet<NodeId>,
-): StateListing {
-  const { view } = state;
-  const history = new BuildHistory(replica);
-  const listing = new Map<string, ListedFile>();
-  const add = ({ node, path, type }: ViewEntry): void => {
-    if (originalOfTwin(state, { node, path, type }) !== null) return;
-    const why = whyUnsafePath(path);
-    if (why !== null) throw new WnError('invalid', `the name ${path} ${why}`);
-    const known = type === 'folder' || changed.has(node) ? undefined : last?.get(path);
-    if (known?.node === node) return void listing.set(path, known);
-    const write = history.lastWrite(state, node);
-    const dateMs = write && builtLongAgoMs(write);
-    listing.set(path, { node, type, blob: view.blobOf(node) ?? null, dateMs });
-  };
-  for (const top of view.children('') ?? []) {
-    if (top.path === JOBS_FOLDER) continue;
-    add(top);
-    if (top.type === 'folder') for (const entry of view.walk(top.path)) add(entry);
-  }
-  return listing;
-}
-
-/** A folder is a build, too, if a job has made it, or all that is in it. */
-function dateEarlierBuilds(
-  folder: string,
-  listing: StateListing,
-  ofOutputs: ReadonlyMap<string, number>,
-): void {
-  if (ofOutputs.size === 0 && ![...listing.values()].some(({ dateMs }) => dateMs !== null)) return;
-  const oldestIn = new Map<string, number | null>();
-  for (const [path, { dateMs: own }] of [...listing].reverse()) {
-    const dateMs = oldestIn.get(path) ?? ofOutputs.get(path) ?? own;
-    if (dateMs !== null) fs.lutimesSync(`${folder}/${path}`, dateMs / 1_000, dateMs / 1_000);
-    const beside = oldestIn.get(parentPath(path));
-    const isMixed = dateMs === null || beside === null;
-    oldestIn.set(parentPath(path), isMixed ? null : Math.min(dateMs, beside ?? dateMs));
-  }
-}
-
 /** The rendered bytes may be a part of a much larger buffer. */
 function withOwnBytes(shown: RenderedNode): RenderedNode {
   if (shown.type !== 'file') return shown;
   const bytes = new Uint8Array(shown.read()!);
   return { ...shown, base: null, read: () => bytes, pieces: () => [bytes] };
-}
-
-/** Fails if the name is taken, so nothing is written through a link on a disk that ignores case. */
-function writeEntry(folder: string, path: string, shown: RenderedNode): void {
-  const target = `${folder}/${path}`;
-  if (shown.type === 'folder') return fs.mkdirSync(target, shown.isPrivate ? 0o700 : 0o777);
-  if (shown.type === 'symlink') return fs.symlinkSync(shown.target, target);
-  const fd = fs.openSync(target, 'wx', newFileMode(shown.isPrivate, shown.executable));
-  try {
-    for (const piece of shown.pieces()) writeFully(fd, piece);
-  } finally {
-    fs.closeSync(fd);
-  }
 }

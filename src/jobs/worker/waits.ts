@@ -26,6 +26,7 @@ import {
 } from '../client/load.js';
 import {
   commandJobSpec,
+  dependenciesOf,
   scriptJobSpec,
   submitJobFile,
   waitsForOtherJobs,
@@ -43,6 +44,7 @@ import {
   toTextOrJson,
 } from './stepArguments.js';
 import { expectCommand, queryCommittedFiles } from './steps.js';
+import { buildToRunOn } from '../builds/stateOfBuilds.js';
 
 /** The result that a wait returns to the script when it is over. */
 export interface WaitOutcome {
@@ -176,7 +178,7 @@ async function submitChildJob(
       throw new WnError('invalid', 'job.submit takes a module’s arguments or an input, not both');
     const asked = { hasState: at != null, hasOutput: output != null, isScript: isFile };
     checkStateOptions(asked, ['the option at', 'the option output']);
-    const state = at == null ? null : await expectState(worker, at, output ?? []);
+    const state = at == null ? null : await expectState(worker, at, output ?? [], flags);
     const input = args.length === 0 ? givenInput : args;
     const call = { args: moduleArguments(input), isAfterOthers: waitsForOtherJobs(replica, flags) };
     const program = isFile ? await packProgram(repository, path, call, worker.readFile) : null;
@@ -209,6 +211,7 @@ function expectState(
   { context, repository, live }: WorkerContext,
   at: unknown,
   output: unknown,
+  flags: JobSubmitFlags,
 ): Promise<JobStateSpec> {
   const { replica, own } = repository;
   const typed = expectText(at, 'a revision');
@@ -221,7 +224,9 @@ function expectState(
   return live.write(async () => {
     // A script's date must mean the same on each worker.
     const revision = await resolveRevisionUpTo(replica, withUtcZone(typed), context.clock.wallMs());
-    return stateSpecOf(repository, typed, revision, paths);
+    const spec = stateSpecOf(repository, typed, revision, paths);
+    const build = typed === 'HEAD' ? buildToRunOn(replica, dependenciesOf(replica, flags)) : null;
+    return build === null ? spec : { ...build.job.at!, output: paths };
   });
 }
 

@@ -30,6 +30,8 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   readonly staleSaveAnswers?: ReadonlyMap<string, boolean>;
   /** Set for wn's own records, such as a job's state, which the user's check must not hold up. */
   readonly skipsCheck?: boolean;
+  /** Marks the commit in a way that no message can, as a job's outputs need. */
+  readonly saltPrefix?: Uint8Array;
   readonly restored?: RestoredFiles;
   /** For a strong commit: saves that have lost a race win at the disputed places. */
   readonly keepsLostSaves?: boolean;

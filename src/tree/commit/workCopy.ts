@@ -328,6 +328,7 @@ export class WorkCopy {
       const { replica } = this;
       if (this.commitsEachSave && options.save) await refuseWhileDeciding(replica.ports.storage);
       const draft = await replica.author.draft(options.message);
+      if (options.saltPrefix !== undefined) draft.beginSaltWith(options.saltPrefix);
       draft.spool = replica.ports.storage.openSpool?.();
       const { last, late, marked, records, texts, pending, ...outcome } = await this.commitScan(
         state,

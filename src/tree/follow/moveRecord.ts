@@ -3,6 +3,7 @@ import { parseJson } from '../../core/encoding/json.js';
 import type { Replica } from '../../repo/replica.js';
 import { movesOfTag, type TagMove } from '../../repo/tags/api.js';
 import { keyOfPath, PATH_KEY } from '../../repo/past/api.js';
+import { getOrInsert } from '../../core/collections.js';
 
 export const BUILD_NAME_CHARS_MAX = 100;
 const BUILD_NAME = new RegExp(`^[^\\p{C}]{1,${BUILD_NAME_CHARS_MAX}}$`, 'u');
@@ -98,4 +99,32 @@ export function lastRelease(replica: Replica, tag: string): ReleaseRecord | null
     if (record?.step !== 'return') return record?.step === 'release' ? record : null;
   }
   return null;
+}
+
+/** A release has finished once this tag names it. A second move of production would make its servers wait again. */
+export function finishTagOf(production: string): string {
+  return `deployed/${production}`;
+}
+
+/** Reads each finish once, however many releases it is asked about. Valid until a tag moves. */
+export function unfinishedTest(
+  replica: Replica,
+): (move: TagMove, record: MoveRecord | null) => boolean {
+  const finishedRuns = new Set<string | undefined>();
+  const unread = new Map<string, Iterator<TagMove, unknown>>();
+  const oldestRead = new Map<string, bigint>();
+  return (move, record) => {
+    // No test can fail an undo, so it needs no finish.
+    if (record?.step !== 'release' || record.undoes !== undefined) return false;
+    // The tag may be a stage of another production.
+    const tag = finishTagOf(record.tags.at(-1)!);
+    const finishes = getOrInsert(unread, tag, () => movesOfTag(replica, tag));
+    while (!finishedRuns.has(record.run) && (oldestRead.get(tag) ?? move.hlc) >= move.hlc) {
+      const next = finishes.next();
+      if (next.done === true) break;
+      finishedRuns.add(recordOfMove(replica, next.value)?.run);
+      oldestRead.set(tag, next.value.hlc);
+    }
+    return !finishedRuns.has(record.run);
+  };
 }

@@ -44,6 +44,6 @@ export function resolvedPathIn(message: string): string | null {
 }
 
 /** The name in a message that `FILE_MESSAGES.jobOutputs` can have written. */
-export function jobNamedIn(message: string): string | null {
+function jobNamedIn(message: string): string | null {
   return /^job (.+)$/.exec(message)?.[1] ?? null;
 }

@@ -130,6 +130,15 @@ export function isBelowAnyFolder(path: string, folders: ReadonlySet<string>): bo
   return parent !== '' && isAtOrBelow(parent, folders);
 }
 
+/** All folders above the paths, without the top. A folder comes after those below it. */
+export function foldersAboveAny(paths: Iterable<string>): ReadonlySet<string> {
+  const folders = new Set<string>();
+  for (const path of paths)
+    for (let up = parentPath(path); up !== '' && !folders.has(up); up = parentPath(up))
+      folders.add(up);
+  return new Set([...folders].sort().reverse());
+}
+
 export function isAtOrBelow(path: string, places: ReadonlySet<string>): boolean {
   return places.has(path) || isBelowAnyFolder(path, places);
 }

@@ -15,7 +15,7 @@ import {
   type StateAtMoment,
 } from '../../repo/past/api.js';
 import type { ReplicaState } from '../../repo/replicaState.js';
-import { momentOfState, type TagState } from '../../repo/tags/api.js';
+import { momentOfState, type StoredMoment, type TagState } from '../../repo/tags/api.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { isPrivateNode, renderNode } from './renderFile.js';
 
@@ -43,6 +43,11 @@ export function openTag(
     safe: 'nothing was changed',
     hint: say`update wn on this device, then run: ${wn('reindex')}`,
   });
+}
+
+/** Without the check of `openTag`, so it reads no file. Throws `not_found` while commits are missing. */
+export function openState(replica: ReplicaState, state: StoredMoment): StateAtMoment {
+  return stateAtMomentSync(replica, momentOfState(replica, state, 'the release'));
 }
 
 /** Equal for equal paths, modes and contents, whatever their history. Needs no chunks. */

@@ -41,6 +41,7 @@ describe('a release of some paths, with 0.9.0 at the anchor and on a server,', f
     await desk.json(['sync', '-m', 'trial']);
     mkdirSync(web.root);
     await oldWeb.json(['join', join(top, 'ticket'), '.', '--config', 'receive.tag=live']);
+    await oldWeb.json(['device', 'rename', 'web']);
     await oldWeb.json(['sync']);
   });
   after(async () => {
@@ -49,7 +50,7 @@ describe('a release of some paths, with 0.9.0 at the anchor and on a server,', f
   });
 
   it('is refused beforehand, and names that server', async () => {
-    const said = await desk.refuses(deploy('1'), 4, 'condition_not_met');
+    const said = await desk.refuses(deploy('1', '--wait', '2s'), 4, 'condition_not_met');
     assert.match(said, /wn is too old at web/);
     assert.equal(textOf(join(desk.root, 'site/index.html')), '0\n');
   });

@@ -8,7 +8,7 @@
  *     echo WORD…, true, false
  */
 import { EventEmitter } from 'node:events';
-import { cpSync, existsSync, readFileSync } from 'node:fs';
+import { cpSync, rmSync, existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { currentProcess, type ChildRecord } from '../process.js';
 
@@ -71,9 +71,12 @@ export function spawn(
   };
   const lastsMs = program === 'sleep' || program === 'build' ? Number(args[0]) * 1_000 : 1;
   const cwd = ('cwd' in words && words.cwd) || options?.cwd || '/';
-  const fails = program === 'test' ? existsSync(resolve(cwd, args.at(-1)!)) : program === 'false';
+  const fails =
+    program === 'test'
+      ? existsSync(resolve(cwd, args.at(-1)!))
+      : program === 'false' || (program === 'build' && args.includes('fail'));
   const cancel = clock.after(lastsMs, () => {
-    if (program === 'build') cpSync(resolve(cwd, 'src'), resolve(cwd, 'dist'), { recursive: true });
+    if (program === 'build') build(cwd, args);
     const isMissing = program === 'cat' && !args.every((path) => existsSync(resolve(cwd, path)));
     end(fails || isMissing ? 1 : 0, null);
   });
@@ -82,4 +85,11 @@ export function spawn(
   kernel.signalHandlers.set(pid, (signal) => typeof signal === 'string' && end(null, signal));
   parent.resources.set(child, () => end(null, 'SIGKILL'));
   return child;
+}
+
+/** `build SECONDS [clean] [fail] [only=FOLDER]` copies `src`, or that folder of it, to `dist`. */
+function build(cwd: string, args: readonly string[]): void {
+  const only = args.find((word) => word.startsWith('only='))?.slice('only='.length) ?? '';
+  if (args.includes('clean')) rmSync(resolve(cwd, 'dist'), { recursive: true, force: true });
+  cpSync(resolve(cwd, 'src', only), resolve(cwd, 'dist', only), { recursive: true });
 }

@@ -1,11 +1,10 @@
 /** What the history says about builds: which job has made a file, and which of two states is the later one. */
 import { getOrInsert } from '../../core/collections.js';
-import { hlcMs, stampTime, type Stamp } from '../../core/model/hlc.js';
+import { concat, fromHex, startsWithBytes, toHex, utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import {
   commitKey,
   commitsBeyond,
-  commitsOfChange,
   commonFrontier,
   includes,
   type CommitRef,
@@ -19,9 +18,7 @@ import {
 } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isTagCommit, momentOfState } from '../../repo/tags/api.js';
-import { jobNamedIn } from '../../tree/paths/fileMessages.js';
-import { FormerPaths } from '../../tree/paths/formerPath.js';
-import { findJob, jobOfNode, jobPath, readJobField, type LoadedJob } from '../client/load.js';
+import { jobOfNode, readJobField, type LoadedJob } from '../client/load.js';
 import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { decodeStoredState } from '../client/storedState.js';
 import { momentsByNode } from '../../tree/paths/nodeMoments.js';
@@ -31,59 +28,66 @@ export const BUILT_FIELD = 'built';
 
 /** A job's write of a file or folder. */
 export interface BuildWrite {
-  readonly name: string;
-  readonly timeMs: number;
+  /** The first digits of the job's worknode. */
+  readonly job: string;
+}
+
+/** Begins the salt of each commit with a job's outputs. No message can pass for it, and no clearing ends it. */
+const SALT_MARK = utf8('outp');
+const JOB_DIGITS = 12;
+
+export function saltOfOutputs(job: NodeId): Uint8Array {
+  return concat([SALT_MARK, fromHex(job.slice(0, JOB_DIGITS))]);
+}
+
+/** Null unless a job has made the commit. */
+function writeIn({ history, fold }: Replica, ref: CommitRef): BuildWrite | null {
+  const groups = fold.groups.of(history.commit(ref));
+  const salt = groups.find((group) => group && startsWithBytes(group.salt, SALT_MARK))?.salt;
+  return salt ? { job: toHex(salt.subarray(SALT_MARK.length)).slice(0, JOB_DIGITS) } : null;
 }
 
 /** Reads each commit once. Valid until the replica changes. */
 export class BuildHistory {
-  private readonly names = new Map<string, string | null>();
-  private readonly jobs = new Map<string, readonly LoadedJob[]>();
-  private readonly former: FormerPaths;
+  private readonly writes = new Map<string, BuildWrite | null>();
+  private readonly jobs = new Map<string, LoadedJob | null>();
 
-  constructor(private readonly replica: Replica) {
-    this.former = new FormerPaths(replica);
-  }
+  constructor(private readonly replica: Replica) {}
 
-  /** Null unless a job has made the last change of the content in that state. */
+  /** Null unless a job has made the last change of the content in that state, or has deleted the file. */
   lastWrite({ view }: FoldedState, node: NodeId): BuildWrite | null {
-    const { touches } = view.record(node);
-    if (![...touches].some(([log, seq]) => this.nameIn({ log, seq }) !== null)) return null;
+    const { touches, deletes, strong } = view.record(node);
+    const refs = [...Array.from(touches, ([log, seq]) => ({ log, seq })), ...deletes];
+    if (!refs.some((ref) => this.writeIn(ref) !== null)) return null;
     for (const { op, ref, at } of view.latestOps(node)) {
       if (op.op === 'place') continue;
-      const name = this.nameIn(ref);
-      return name === null ? null : { name, timeMs: timeOf(at) };
+      const isDecidedSince = [...(strong?.fields.values() ?? [])].some((field) => field.at > at);
+      return isDecidedSince ? null : this.writeIn(ref);
     }
     return null;
   }
 
-  /** The job may have been cleared away, and another one may have its name by now. */
-  jobOf({ name, timeMs }: BuildWrite): LoadedJob | null {
-    const present = findJob(this.replica, name);
-    if (present !== null && present.job.submittedMs <= timeMs) return present;
-    const all = getOrInsert(this.jobs, name, () =>
-      this.former.at(jobPath(name)).flatMap((node) => jobOfNode(this.replica, node) ?? []),
-    );
-    return all.findLast(({ job }) => job.submittedMs <= timeMs) ?? null;
+  /** Like `lastWrite` for the present, but null if a person's concurrent edit has merged into the file. */
+  onlyWrite(node: NodeId): BuildWrite | null {
+    const { replica } = this;
+    const refs = Array.from(replica.view.record(node).touches, ([log, seq]) => ({ log, seq }));
+    const built = refs.filter((ref) => this.writeIn(ref) !== null);
+    const isReplaced = (ref: CommitRef): boolean =>
+      built.some((later) => later === ref || replica.history.inPast(ref, later));
+    return refs.every(isReplaced) ? this.lastWrite(replica, node) : null;
   }
 
-  private nameIn(ref: CommitRef): string | null {
-    const { history, fold } = this.replica;
-    return getOrInsert(this.names, commitKey(ref), () => {
-      const parts = commitsOfChange(history, ref);
-      const first = parts[0] ?? ref;
-      const last = parts.at(-1) ?? first;
-      if (ref.seq !== last.seq) return this.nameIn(last);
-      const messages = [...new Set([first.seq, last.seq])].flatMap((seq) =>
-        fold.groups.messagesOf(history.commit({ log: ref.log, seq })),
-      );
-      return jobNamedIn(messages[0] ?? '');
+  /** Also finds a job that was cleared away. Null after its purge. */
+  jobOf({ job }: BuildWrite): LoadedJob | null {
+    return getOrInsert(this.jobs, job, () => {
+      const node = this.replica.index.nodeBeginningWith(job);
+      return node === null ? null : jobOfNode(this.replica, node);
     });
   }
-}
 
-function timeOf(at: Stamp): number {
-  return hlcMs(stampTime(at));
+  private writeIn(ref: CommitRef): BuildWrite | null {
+    return getOrInsert(this.writes, commitKey(ref), () => writeIn(this.replica, ref));
+  }
 }
 
 /** The state on which a job with `--at` runs. Throws `not_found` while this copy lacks commits of it. */
@@ -91,7 +95,7 @@ export function stateOfJob(replica: Replica, { job }: LoadedJob): Moment {
   return momentOfState(replica, decodeStoredState(job.at!), `the state of ${job.name}`);
 }
 
-/** The workspace with the outputs of a job that has succeeded. Throws `not_found` until those are here. */
+/** The workspace just after a job has committed or recorded its outputs. Throws `not_found` until those are here. */
 export function stateWithBuild(replica: Replica, { node, job, decidedAt }: LoadedJob): Moment {
   const state = readJobField(replica, node, BUILT_FIELD);
   if (typeof state === 'string')
@@ -103,14 +107,22 @@ export function stateWithBuild(replica: Replica, { node, job, decidedAt }: Loade
 
 export type StateOrder = 'earlier' | 'same' | 'later' | 'concurrent';
 
+/** With `sources`, the commits of jobs' outputs don't count. */
+type Compared = 'files' | 'sources';
+
 /** How `one` stands to `other`, if `jobs/` doesn't count. */
-export function compareStates(replica: Replica, one: Moment, other: Moment): StateOrder {
-  const isBehind = hasMore(replica, other, one);
-  if (hasMore(replica, one, other)) return isBehind ? 'concurrent' : 'later';
+export function compareStates(
+  replica: Replica,
+  one: Moment,
+  other: Moment,
+  what: Compared = 'files',
+): StateOrder {
+  const isBehind = hasMore(replica, other, one, what);
+  if (hasMore(replica, one, other, what)) return isBehind ? 'concurrent' : 'later';
   return isBehind ? 'earlier' : 'same';
 }
 
-function hasMore(replica: Replica, one: Moment, other: Moment): boolean {
+function hasMore(replica: Replica, one: Moment, other: Moment, what: Compared): boolean {
   const { history, strong } = replica;
   const [oneOf, otherOf] = [momentsByNode(replica, one), momentsByNode(replica, other)];
   const others = plainMomentsOf(other);
@@ -119,6 +131,7 @@ function hasMore(replica: Replica, one: Moment, other: Moment): boolean {
     !isOnlyOfJobs(replica, node) && isIn(oneOf(node)) && !isIn(otherOf(node));
   for (const ref of commitsBeyond(history, one.frontier, shared)) {
     if (history.record(ref)?.state !== 'live' || isTagCommit(replica, ref)) continue;
+    if (what === 'sources' && writeIn(replica, ref) !== null) continue;
     for (const { node } of nodeOpsInCommits(replica, [ref]))
       if (hasChange(node, ({ frontier }) => includes(frontier, ref))) return true;
   }

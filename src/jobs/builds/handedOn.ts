@@ -2,15 +2,19 @@
 import { WnError } from '../../core/errors.js';
 import { stateAtMomentSync, type Moment, type StateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import type { ViewEntry } from '../../repo/view.js';
-import { isBelowAnyFolder, matchesPathFilter, parentPath } from '../../tree/paths/names.js';
+import {
+  foldersAboveAny,
+  isBelowAnyFolder,
+  matchesPathFilter,
+  parentPath,
+} from '../../tree/paths/names.js';
 import { fileFactsOf } from '../../tree/text/taggedFiles.js';
 import { isSameFile } from '../../tree/commit/exactFiles.js';
 import type { LoadedJob } from '../client/load.js';
 import { hasOutputs, predecessorsOf } from '../client/predecessors.js';
-import { JOBS_FOLDER } from '../model/job.js';
 import { BuildHistory, compareStates, stateOfJob, stateWithBuild } from './builds.js';
-import { builtLongAgoMs, type ListedFile, type StateListing } from './stateFiles.js';
+import { listedFile, type ListedFile, type StateListing } from './listing.js';
+import { filesLeftBy } from './outputRecord.js';
 
 /** How surely a job has made a file at its outputs. A worker commits no file that the workspace has already. */
 const RANK = { asGiven: 0, changed: 1, committed: 2 } as const;
@@ -27,18 +31,39 @@ export function withHandedOn(replica: Replica, found: LoadedJob, own: StateListi
   const builders = [...predecessorsOf(replica, found.job.after).values()].filter(hasOutputs);
   if (builders.length === 0) return own;
   const versions = new Map<string, readonly Output[]>();
+  const removed = new Set<string>();
   for (const builder of builders) {
     const earlier = predecessorsOf(replica, builder.job.after);
-    for (const [path, output] of outputsOf(replica, builder, stateOfJob(replica, found))) {
+    const { outputs, left, given } = outputsOf(replica, builder, stateOfJob(replica, found));
+    for (const [path, output] of outputs) {
       const others = versions.get(path) ?? [];
       const replaces = ({ by }: Output): boolean =>
         earlier.has(by.job.id) && output.rank > RANK.asGiven;
       versions.set(path, [...others.filter((other) => !replaces(other)), output]);
     }
+    const isGone = (path: string): boolean =>
+      !left.has(path) && matchesPathFilter(path, builder.job.at!.output);
+    for (const [path, all] of versions)
+      if (isGone(path))
+        versions.set(
+          path,
+          all.filter(({ by }) => !earlier.has(by.job.id)),
+        );
+    // A source that is newer than the build stays, but another build's file doesn't.
+    for (const [path, { type, write }] of own)
+      if (type !== 'folder' && isGone(path) && (write !== null || given.view.entry(path) !== null))
+        removed.add(path);
   }
-  const files = new Map([...versions].map(([path, all]) => [path, onlyVersion(path, all)]));
+  const files = new Map(
+    [...versions].flatMap(([path, all]) =>
+      all.length === 0 ? [] : [[path, onlyVersion(path, all)]],
+    ),
+  );
   const names = new Set(files.keys());
-  const listing = new Map([...own].filter(([path]) => !isBelowAnyFolder(path, names)));
+  const listing = new Map(
+    [...own].filter(([path]) => !isBelowAnyFolder(path, names) && !removed.has(path)),
+  );
+  removeEmptiedFolders(listing, removed, names);
   for (const [path, file] of files) {
     const folders: string[] = [];
     for (
@@ -76,11 +101,27 @@ function onlyVersion(path: string, all: readonly Output[]): ListedFile {
   );
 }
 
-function* outputsOf(
-  replica: Replica,
-  by: LoadedJob,
-  wanted: Moment,
-): Iterable<readonly [string, Output]> {
+/** A folder goes with its last file. `added` are the paths that are still to come. */
+function removeEmptiedFolders(
+  listing: Map<string, ListedFile>,
+  removed: ReadonlySet<string>,
+  added: ReadonlySet<string>,
+): void {
+  const emptied = foldersAboveAny(removed);
+  if (emptied.size === 0) return;
+  const staying = [...listing.keys()].filter((path) => !emptied.has(path));
+  const used = foldersAboveAny([...staying, ...added]);
+  for (const folder of emptied) if (!used.has(folder)) listing.delete(folder);
+}
+
+interface BuilderOutputs {
+  readonly outputs: ReadonlyMap<string, Output>;
+  /** Also has the paths that the builder has only passed on from the jobs before it. */
+  readonly left: ReadonlySet<string>;
+  readonly given: StateAtMoment;
+}
+
+function outputsOf(replica: Replica, by: LoadedJob, wanted: Moment): BuilderOutputs {
   if (by.job.state !== 'succeeded')
     throw new WnError('not_found', `the result of ${by.job.name} hasn’t arrived here`);
   const source = stateOfJob(replica, by);
@@ -90,28 +131,21 @@ function* outputsOf(
   // A build of other sources must not pass for current.
   const isCurrent = compareStates(replica, source, wanted) === 'same';
   const history = new BuildHistory(replica);
-  for (const entry of filesAt(built, by.job.at!.output)) {
-    const { path, node, type } = entry;
-    const facts = fileFactsOf(built, entry);
-    const write = history.lastWrite(built, node);
+  const { entries, asGiven } = filesLeftBy(replica, by, built);
+  const outputs = new Map<string, Output>();
+  for (const entry of entries) {
+    const { path, node } = entry;
+    const [facts, file] = [fileFactsOf(built, entry), listedFile(history, built, node)];
     const before = given.view.entry(path);
     const isAsGiven = before !== null && isSameFile(fileFactsOf(given, before), facts);
-    const isOwn = write !== null && history.jobOf(write)?.node === by.node;
+    const isOwn = file.write !== null && by.node.startsWith(file.write.job);
     const rank = isOwn ? RANK.committed : isAsGiven ? RANK.asGiven : RANK.changed;
-    const dateMs = isCurrent && rank > RANK.asGiven ? null : write && builtLongAgoMs(write);
-    const listed = { node, type, blob: built.view.blobOf(node) ?? null, from, dateMs };
-    yield [path, { by, rank, facts, listed }];
+    const changedAt = isCurrent && rank > RANK.asGiven ? null : file.changedAt;
+    outputs.set(path, { by, rank, facts, listed: { ...file, from, changedAt } });
   }
-}
-
-function filesAt({ view }: StateAtMoment, tops: readonly string[]): readonly ViewEntry[] {
-  const entries = tops.flatMap((top) => {
-    const entry = top === '' ? null : view.entry(top);
-    if (top === '' || entry?.type === 'folder') return [...view.walk(top)];
-    return entry ?? [];
-  });
-  const files = entries.filter(
-    ({ type, path }) => type !== 'folder' && !matchesPathFilter(path, [JOBS_FOLDER]),
-  );
-  return [...new Map(files.map((entry) => [entry.path, entry])).values()];
+  for (const entry of asGiven.flatMap((path) => given.view.entry(path) ?? [])) {
+    const listed = { ...listedFile(history, given, entry.node), from: source };
+    outputs.set(entry.path, { by, rank: RANK.asGiven, facts: fileFactsOf(given, entry), listed });
+  }
+  return { outputs, left: new Set([...outputs.keys(), ...asGiven]), given };
 }

@@ -1,0 +1,72 @@
+/** Waits until jobs have ended. */
+import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
+import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
+import { waitAndShowOutput } from '../../cli/render/jobWait.js';
+import { EXIT } from '../../core/errors.js';
+import { joinTexts } from '../../core/phrase.js';
+import { findClearedKey } from '../../jobs/client/clearedKeys.js';
+import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import { findJob, jobPath } from '../../jobs/client/load.js';
+import { jobExitStatus, type JobExitStatus } from '../../jobs/client/wait.js';
+import type { JobState } from '../../jobs/model/job.js';
+
+interface EndedJob {
+  readonly job: string;
+  readonly path: string;
+  readonly state: JobState;
+  readonly attempt: number;
+}
+
+interface EndedJobs {
+  readonly items: readonly EndedJob[];
+}
+
+export default class JobWait extends WnCommand<typeof JobWait, EndedJobs> {
+  static override readonly summary = 'Wait until jobs have ended';
+  static override readonly purpose = 'tasks';
+  static override readonly description =
+    'Sends the jobs, and waits for each in turn, as wn job submit --wait does. It shows their output, ' +
+    'and exits with the exit code of the first named job that hasn’t succeeded. If you interrupt wn, the jobs go on.';
+  static override readonly args = {
+    jobs: Args.string({
+      required: true,
+      multiple: true,
+      description: 'The jobs’ names, or the paths of their files.',
+    }),
+  };
+  static override readonly examples = ['wn job wait test-linux test-mac'];
+  static override readonly result = '{items: [{job, path, state, attempt}]}';
+
+  protected async execute(): Promise<Outcome<EndedJobs>> {
+    const repository = await this.repository();
+    const { replica } = repository;
+    const clearedAs = (name: string): ReturnType<typeof findClearedKey> =>
+      findJob(replica, name) === null ? findClearedKey(replica, name) : null;
+    // A mistyped name must not show only after the other jobs have run.
+    const names = new Set(
+      [this.args.jobs]
+        .flat()
+        .map((name) => (clearedAs(name) ? name : findJobOrThrow(replica, name).job.name)),
+    );
+    const [items, failures]: [EndedJob[], JobExitStatus[]] = [[], []];
+    for (const name of names) {
+      if (names.size > 1) await this.notice(jobPath(name));
+      const cleared = clearedAs(name);
+      const status = cleared
+        ? jobExitStatus({ name, state: cleared.state }, cleared.exit, null)
+        : await waitAndShowOutput(this.context, repository, name, this.flags.get !== undefined);
+      const { state, attempt } = clearedAs(name) ?? findJobOrThrow(replica, name).job;
+      items.push({ job: name, path: jobPath(name), state, attempt });
+      if (status.exit !== EXIT.done) failures.push(status);
+    }
+    const message = joinTexts(
+      failures.map((each) => each.message),
+      '; ',
+    );
+    return new ResultWithExitCode({ items }, failures[0]?.exit ?? EXIT.done, message, 'failed');
+  }
+
+  protected render({ items }: EndedJobs, out: TextOutput): void {
+    for (const { path, state } of items) out.line`${out.style.bold(path)}: ${state}`;
+  }
+}

@@ -1,0 +1,141 @@
+/** A pipeline follows its jobs, and gets their own files. */
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { join } from 'node:path';
+import { startSimFleet } from './fleet.js';
+import { filesOn } from './folders/devices.js';
+import { inWorld } from './load.js';
+import { binaryWith, secretsIn } from './purge/secrets.js';
+import type { SimWorld } from './world.js';
+
+const BUILD = ['--at', 'HEAD', '--output', 'dist', '--wait', '--', 'build', '0', 'clean'];
+
+async function withSources(world: SimWorld, sources: Record<string, string | Buffer>) {
+  const fleet = await startSimFleet(world, 1, 1, {});
+  for (const [path, content] of Object.entries(sources)) fleet.ann.write(path, content);
+  await fleet.ann.ok('commit', ...Object.keys(sources), '--force');
+  await fleet.ann.ok('sync');
+  return { ...fleet, out: join(world.root, 'out') };
+}
+
+describe('a failed job’s outputs', () => {
+  it('are in no folder, lack secrets, and go with a purge of the job or of a file', () =>
+    inWorld(async (world) => {
+      const key =
+        '-----BEGIN OPENSSH PRIVATE KEY-----\n' +
+        'b3BlbnNzaC1rZXktdjEAAAAABG5vbmUAAAAEbm9uZQ\n'.repeat(3);
+      const dump = binaryWith('dump', 300_000);
+      const { ann, out } = await withSources(world, {
+        'src/report': 'SECRET-report\n',
+        'src/id_ed25519': key,
+        'src/dump': dump,
+      });
+      for (const name of ['one', 'two'])
+        assert.equal((await ann.run('job', 'submit', '--name', name, ...BUILD, 'fail')).exit, 1);
+      for (const machine of [ann, world.machine('w0')])
+        assert.deepEqual(
+          Object.keys(filesOn(machine)).filter((path) => /^dist|\.(out|left)$/.test(path)),
+          [],
+        );
+      assert.equal((await ann.run('job', 'output', 'one', '--to', out)).exit, 1);
+      const { exit, result } = await ann.run('job', 'output', 'one', '--failed', '--to', out);
+      assert.deepEqual(
+        [exit, result.paths, result.omitted[0].path],
+        [3, ['dist/dump', 'dist/report'], 'dist/id_ed25519'],
+      );
+      assert.deepEqual(fs.readFileSync(join(out, 'dist/dump')), dump);
+      assert.equal(
+        (await ann.run('job', 'output', 'one', '--failed', '--to', out)).failure?.code,
+        'exists',
+      );
+      fs.rmSync(out, { recursive: true });
+
+      await ann.ok('purge', 'jobs/one.md', '--yes');
+      ann.write('dist/report', 'Another version.\n');
+      await ann.ok('commit');
+      await ann.ok('purge', 'src/report', 'dist/report', '--yes');
+      await world.advance(10_000);
+      assert.deepEqual(secretsIn(world), []);
+      const { failure } = await ann.run('job', 'output', 'two', '--failed', '--to', out);
+      assert.match(failure!.message, /a purge has erased/);
+    }));
+});
+
+describe('a build', () => {
+  it('replaces a file by a folder, and removes the folders that it has emptied', () =>
+    inWorld(async (world) => {
+      const { ann } = await withSources(world, {
+        'src/docs': 'A file.\n',
+        'src/old/page': 'Old.\n',
+        'dist/CNAME': 'a.org\n',
+      });
+      await ann.ok('job', 'submit', '--name', 'one', ...BUILD);
+      for (const path of ['src/docs', 'src/old']) ann.remove(path);
+      ann.write('src/docs/index', 'A folder.\n');
+      await ann.ok('commit');
+      await ann.ok('job', 'submit', '--name', 'two', ...BUILD);
+      assert.deepEqual(fs.readdirSync(join(ann.folder, 'dist'), { recursive: true }).toSorted(), [
+        'CNAME',
+        'docs',
+        'docs/index',
+      ]);
+      assert.match(
+        await ann.text('job', 'logs', 'two'),
+        /dist\/CNAME stays in the workspace, because no job has written it/,
+      );
+      const { exit } = await ann.run(
+        'job',
+        'submit',
+        '--at',
+        'HEAD',
+        '--after',
+        'two',
+        '--wait',
+        '--',
+        'cat',
+        'dist/CNAME',
+      );
+      assert.equal(exit, 1);
+    }));
+
+  it('isn’t released from the shared folder once another pipeline has built there', () =>
+    inWorld(async (world) => {
+      const { ann, out } = await withSources(world, { 'src/app': 'good\n' });
+      const ci = world.machine('ci');
+      await ci.ok('join', join(world.root, 'ticket'), '.');
+      await ci.ok('job', 'submit', '--name', 'mine', ...BUILD);
+      ann.write('src/app', 'broken\n');
+      await ann.ok('sync', '-m', 'a bad change');
+      await ann.ok('job', 'submit', '--name', 'other', ...BUILD);
+      await ci.ok('sync');
+      const deploy = (dir: string) =>
+        ci.run('deploy', dir, '--to', 'site', '--build', '1', '--wait', '0');
+      const { exit, failure } = await deploy('dist');
+      assert.deepEqual(
+        [exit, failure?.message],
+        [14, 'other has built dist since this copy’s job mine did'],
+      );
+      await ci.ok('job', 'output', 'mine', '--to', out);
+      assert.equal((await deploy(join(out, 'dist'))).exit, 0);
+      assert.equal(await ci.text('show', 'live:site/app'), 'good\n');
+    }));
+});
+
+describe('wn job wait', () => {
+  it('waits for all jobs, and ends with the first failure', () =>
+    inWorld(async (world) => {
+      const { ann } = await withSources(world, { 'a.txt': 'A\n' });
+      await ann.ok('job', 'submit', '--name', 'good', '--', 'echo', 'hello');
+      await ann.ok('job', 'submit', '--name', 'bad', '--', 'cat', 'b.txt');
+      const { exit, result } = await ann.run('job', 'wait', 'bad', 'good');
+      assert.deepEqual(
+        [exit, result.items.map(({ state }) => state)],
+        [1, ['failed', 'succeeded']],
+      );
+      assert.equal(await ann.text('job', 'wait', 'good'), 'jobs/good.md: succeeded\n');
+      assert.equal((await ann.run('job', 'wait', 'good', 'typo')).failure?.code, 'not_found');
+      ann.write('b.txt', 'B\n');
+      await ann.ok('sync', '-m', 'b');
+      assert.equal((await ann.ok('job', 'retry', 'bad', '--wait')).state, 'succeeded');
+    }));
+});
