@@ -43,9 +43,11 @@ import { FILE_MESSAGES } from '../paths/fileMessages.js';
 import { forgetEndedChoices, readPlaceChoices } from '../race/placeChoices.js';
 import { overruledCommits } from '../race/lostCommits.js';
 import { conflictWithFields, hidesFieldChange } from './fieldsBehindBytes.js';
+import { editedLosers, relistLosers, type EditedLosers } from './editedLosers.js';
 import { showRewrite } from './showRewrite.js';
 import {
   basesOf,
+  concurrentSides,
   hasWholeConflict,
   missingForMerge,
   opsEndingClashes,
@@ -99,10 +101,7 @@ function formMergeOf(input: WritePlanInput, node: NodeId): KeepingEdit | null {
   const heads = replica.history.newestOf(touches);
   const hidesFields = hidesFieldChange(replica, node, path);
   const isEncoded = heads.length > 1 && hasHadWholeText(replica, node);
-  const merge =
-    isEncoded && (hidesFields || hasWholeConflict(replica, node))
-      ? mergeOfWholeVersions(input, node, path)
-      : null;
+  const merge = isEncoded ? mergeOfSides(input, node, path, hidesFields) : null;
   if (merge !== null) return merge;
   if (hidesFields) return conflictWithFields(replica, node, path);
   const rewrite = showRewrite(replica, node, path);
@@ -169,16 +168,32 @@ function mergeAll(
   return earlier;
 }
 
+function mergeOfSides(
+  input: WritePlanInput,
+  node: NodeId,
+  path: string,
+  hidesFields: boolean,
+): KeepingEdit | null {
+  const { replica } = input;
+  const sides = concurrentSides(replica, node);
+  const edited = editedLosers(replica, node, sides);
+  const relisted = relistLosers(replica, node, path, sides, edited);
+  if (relisted !== null || edited.editors.length > 0) return relisted;
+  if (!hidesFields && !hasWholeConflict(replica, node)) return null;
+  return mergeOfWholeVersions(input, node, path, sidesToMerge(replica, node, sides), edited);
+}
+
 /** Null if the contents don't merge and their conflict stays. */
 function mergeOfWholeVersions(
   input: WritePlanInput,
   node: NodeId,
   path: string,
+  sides: readonly WholeSide[],
+  { outdated }: EditedLosers,
 ): KeepingEdit | null {
   const { replica, schema } = input;
   const { view } = replica;
-  const sides = sidesToMerge(replica, node);
-  const losers = new Set(sides.flatMap((side) => side.losers));
+  const losers = new Set(sides.flatMap((side) => side.losers).filter((at) => !outdated.has(at)));
   const bytes = sides.length === 0 ? null : mergeAll(input, node, path, sides);
   if (bytes === null) return null;
   const { fields, form } = currentBase(replica, node);

@@ -88,8 +88,8 @@ export function wholeVersionWrites(replica: Replica, node: NodeId): readonly Nod
   );
 }
 
-/** Oldest first. Empty if there is nothing to merge as whole files. */
-export function sidesToMerge(replica: Replica, node: NodeId): readonly WholeSide[] {
+/** Oldest first. Empty unless concurrent commits have changed the file. */
+export function concurrentSides(replica: Replica, node: NodeId): readonly WholeSide[] {
   const { history, view } = replica;
   const heads = history.newestOf(view.record(node).touches);
   if (heads.length < 2 || !isFileWithoutStrongState(replica, node)) return [];
@@ -100,7 +100,15 @@ export function sidesToMerge(replica: Replica, node: NodeId): readonly WholeSide
   });
   if (all.some(({ state }) => newestHiddenEditStamp(history, state.view.record(node)) !== null))
     return [];
-  const sides = all.filter((side) => !repeatsDecidedConflict(replica, node, side, all));
+  return all.filter((side) => !repeatsDecidedConflict(replica, node, side, all));
+}
+
+/** Oldest first. Empty if there is nothing to merge as whole files. */
+export function sidesToMerge(
+  replica: Replica,
+  node: NodeId,
+  sides: readonly WholeSide[] = concurrentSides(replica, node),
+): readonly WholeSide[] {
   if (sides.every(({ losers }) => losers.length === 0)) return sides;
   // If all sides have edited a text, the fold has merged that already. Equal versions need no merge,
   // and two devices would answer each other's merge commits without end.
@@ -109,12 +117,12 @@ export function sidesToMerge(replica: Replica, node: NodeId): readonly WholeSide
 }
 
 /** Undefined for a text. */
-function wholeValueIn({ view }: FoldedState, node: NodeId): Value | undefined {
+export function wholeValueIn({ view }: FoldedState, node: NodeId): Value | undefined {
   const { entries } = fieldState(view.record(node).fields, BODY_FIELD_PATH, register);
   return view.content(node).kind === 'text' ? undefined : entries[0]?.value;
 }
 
-function losersIn(state: FoldedState, node: NodeId): readonly Stamp[] {
+export function losersIn(state: FoldedState, node: NodeId): readonly Stamp[] {
   const { entries } = fieldState(state.view.record(node).fields, BODY_FIELD_PATH, register);
   const shown = wholeValueIn(state, node);
   return entries.flatMap(({ value, at }) =>

@@ -24,7 +24,7 @@ import { currentBase, renderDocumentAtPath } from '../text/renderFile.js';
 import { hasHadWholeText, mayBeStoredWhole } from '../text/rewrites.js';
 import { runsToWhole, textOps } from '../text/textOps.js';
 import type { Conflict } from './conflicts.js';
-import { VersionAncestry } from './versionAncestry.js';
+import { VersionAncestry } from '../commit/versionAncestry.js';
 import { piecesOf } from './versionCopies.js';
 
 export interface VersionsInConflict {

@@ -52,9 +52,12 @@ function beforeConflict(replica: Replica, path: string): readonly Frontier[] {
     const commit = commitOfStamp(history, at);
     return commit === null ? new Map() : history.frontierOf(commit);
   };
-  return conflictsOfFile(replica, path).flatMap((conflict) =>
-    conflict.kind === 'body'
-      ? conflict.field.losers.map(({ at }) => commonFrontier([conflict.field.at, at].map(pastOf)))
-      : [],
-  );
+  return conflictsOfFile(replica, path).flatMap((conflict) => {
+    if (conflict.kind !== 'body') return [];
+    const { field } = conflict;
+    // An edit during the conflict has the other version in its past.
+    return field.losers.map((loser) =>
+      commonFrontier([field, loser].map(({ at, startedAt }) => pastOf(startedAt ?? at))),
+    );
+  });
 }

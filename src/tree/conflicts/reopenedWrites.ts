@@ -17,7 +17,7 @@ import { commitsUndoneBy, isUndo } from '../history/undoMessage.js';
 import { hasHadWholeText } from '../text/rewrites.js';
 import { editsBeside, firstStampOfVersion } from '../text/versionAuthors.js';
 import { isFileWithoutStrongState } from '../text/contentSides.js';
-import { VersionAncestry } from './versionAncestry.js';
+import { VersionAncestry } from '../commit/versionAncestry.js';
 
 export function withFirstAuthors(replica: Replica, node: NodeId, field: ShownField): ShownField {
   const isBody = field.path[0] === ATTRIBUTE.body && hasHadWholeText(replica, node);

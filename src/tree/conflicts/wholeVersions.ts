@@ -23,7 +23,7 @@ import { currentBase, renderDocumentAtPath, renderNode } from '../text/renderFil
 import { decodeVersions, textOfBytes } from '../text/mergeBytes.js';
 import { chooseSide } from './chooseSide.js';
 import { answeredBytes, isBetweenWholeTexts } from './chosenContent.js';
-import { VersionAncestry } from './versionAncestry.js';
+import { VersionAncestry } from '../commit/versionAncestry.js';
 import type { Conflict } from './conflicts.js';
 import { stampOfTextOp } from '../text/wholeTextWrites.js';
 import { chosenClashText } from './textClashes.js';

@@ -5,12 +5,12 @@
 import { groupBy } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import type { Stamp } from '../../core/model/hlc.js';
-import type { NodeId } from '../../core/model/ids.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type Op } from '../../core/model/op.js';
 import { register } from '../../crdt/register.js';
 import { sameValue } from '../../crdt/value.js';
 import { liveOpsOnNode, type NodeOp } from '../../repo/fold/api.js';
-import { belongToSameChange } from '../../repo/history/api.js';
+import { belongToSameChange, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 
 export function isWholeWrite(op: Op): boolean {
@@ -25,6 +25,28 @@ export function changesContent(op: Op): boolean {
 function lastEditsIn(ops: readonly NodeOp[], counts: (edit: NodeOp) => boolean): readonly NodeOp[] {
   const edits = ops.filter((edit) => edit.op.op === 'text' && counts(edit));
   return [...groupBy(edits, (edit) => edit.ref.log).values()].map(([last]) => last!);
+}
+
+/**
+ * The edits of the text whose versions `wn` has written again by itself (`commit/editedLosers.ts`), by the
+ * stamps of the ops that did so. Such a write names the edit, and the text goes with its change's last write.
+ */
+function repeatedEdits({ history }: Replica, ops: readonly NodeOp[]): ReadonlyMap<Stamp, Stamp> {
+  const edits = new Set(ops.flatMap(({ op, at }) => (op.op === 'text' ? at : [])));
+  const repeated = new Map<Stamp, Stamp>();
+  const automatic = new Map<LogId, { readonly ref: CommitRef; named?: Stamp | undefined }>();
+  for (const { op, ref, at } of ops.toReversed()) {
+    if (op.op === 'field' && op.path[0] === ATTRIBUTE.kept) automatic.set(ref.log, { ref });
+    const change = changesContent(op) ? automatic.get(ref.log) : undefined;
+    if (change === undefined || !belongToSameChange(history, change.ref, ref)) continue;
+    if (op.op === 'field')
+      change.named = orNull(() => register.decode(op.arg, ref.log))
+        ?.replaces.toSorted()
+        .at(-1);
+    const { named } = change;
+    if (named !== undefined && named < at && edits.has(named)) repeated.set(at, named);
+  }
+  return repeated;
 }
 
 /**
@@ -43,8 +65,11 @@ export function firstStampOfVersion(replica: Replica, node: NodeId, written: Sta
     const arg = isBody ? orNull(() => register.decode(op.arg, ref.log)) : null;
     return arg === null ? [] : [{ ref, at, value: arg.value }];
   });
+  const repeated = repeatedEdits(replica, ops);
+  const firstEdit = (at: Stamp): Stamp => (repeated.has(at) ? firstEdit(repeated.get(at)!) : at);
   for (let write = writes.find(({ at }) => at === written); write !== undefined;) {
     const { ref, at, value } = write;
+    if (repeated.has(at)) return firstEdit(at);
     const isInChange = (other: Pick<NodeOp, 'ref'>): boolean =>
       belongToSameChange(history, ref, other.ref);
     const later = writes.filter((other) => other.at > at && isInChange(other));
@@ -52,7 +77,8 @@ export function firstStampOfVersion(replica: Replica, node: NodeId, written: Sta
     if (later.length === 0 && !isAutomatic) return at;
     write = writes.find((other) => other.at < at && sameValue(other.value, value));
     if (write !== undefined) continue;
-    if (!isAutomatic) return lastEditsIn(ops, (edit) => edit.at < at)[later.length - 1]?.at ?? at;
+    const wasSeen = (edit: NodeOp): boolean => edit.at < at && history.inPast(edit.ref, ref);
+    if (!isAutomatic) return lastEditsIn(ops, wasSeen)[later.length - 1]?.at ?? at;
     const newest = writes.find(
       (other) => other.at < at && other.value !== undefined && !isInChange(other),
     );
@@ -64,7 +90,7 @@ export function firstStampOfVersion(replica: Replica, node: NodeId, written: Sta
       );
     write = newest;
   }
-  return written;
+  return firstEdit(written);
 }
 
 /** The edits of other copies that a version has besides the edit `typed`, and that its rival lacks. */
@@ -77,7 +103,10 @@ export function editsBeside(replica: Replica, node: NodeId, typed: Stamp): reado
     ({ op, ref }) => isWholeWrite(op) && !history.inPast(ref, own) && !history.inPast(own, ref),
   );
   if (rival === undefined) return [];
-  return lastEditsIn(ops, ({ ref, at }) => at < typed && !history.inPast(ref, rival.ref))
+  const isUnmerged = [...repeatedEdits(replica, ops).values()].includes(typed);
+  const isInVersion = ({ ref, at }: NodeOp): boolean =>
+    isUnmerged ? history.inPast(ref, own) : at < typed;
+  return lastEditsIn(ops, (edit) => isInVersion(edit) && !history.inPast(edit.ref, rival.ref))
     .filter(({ ref }) => ref.log !== own.log)
     .map(({ at }) => at);
 }

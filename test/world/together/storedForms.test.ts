@@ -6,6 +6,7 @@
  * the old one.
  */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { REWRITTEN_LINES_MIN } from '../../../src/crdt/diff/rewrite.js';
@@ -244,3 +245,168 @@ for (const name of ['is UTF-16', 'Ann rewrites'] as const) {
       }));
   });
 }
+
+describe('an edit of a version that a colleague only lists', () => {
+  const PATH = 'plan.csv';
+  const EDITED_FORMS: Record<string, Form> = {
+    'is UTF-16': FORMS['is UTF-16'],
+    'is in a code page': FORMS['is in a code page'],
+    released: FORMS.released,
+    'Ann rewrites': FORMS['Ann rewrites'],
+    'Ann rewrites a whole version': {
+      history: FORMS['is whole'].history,
+      fillers: { ann: 'newest', ben: 'new' },
+    },
+  };
+  const EDITS = {
+    door: [/blue/, 'green'],
+    floor: [/two/, 'three'],
+    end: [/here/, 'there'],
+    host: [/host,ann/, 'host,eve'],
+    row: [/k5,.*/, 'k5,typed'],
+    export: [/(?<=^k(?!1,)\d+,).*/gm, 'again'],
+  } as const;
+
+  /**
+   * Ben's version has reached Ann and Carl, and Ann's has reached nobody. In a step, somebody syncs, edits an
+   * entry and commits, or gives an answer.
+   */
+  async function play(world: SimWorld, form: Form, steps: string) {
+    const { history, encode = utf8, fillers, strong } = form;
+    const ann = world.machine('ann');
+    await ann.ok('init', '--no-recovery-key');
+    for (const [values, filler, encode = utf8] of history) {
+      ann.write(PATH, encode(plan(PATH, values, filler)));
+      await commit(ann, ...(strong ? ['--strong'] : []));
+    }
+    if (strong) await ann.ok('strong', 'release', PATH, 'body');
+    const hub = join(world.root, 'hub');
+    await ann.ok('clone', '.', hub);
+    await ann.ok('remote', 'add', 'origin', hub);
+    const people: Record<string, SimMachine> = { ann };
+    for (const name of steps.includes('carl') ? ['ben', 'carl'] : ['ben'])
+      people[name] = await invite(ann, name, '--via', 'origin');
+    const { ben, carl } = people;
+    ben!.write(PATH, encode(plan(PATH, 'B0B', fillers?.ben)));
+    await commit(ben!);
+    await ben!.ok('sync');
+    await carl?.ok('sync');
+    ann.write(PATH, encode(plan(PATH, 'AA0', fillers?.ann)));
+    await commit(ann);
+    await ann.run('sync');
+    const words: string[] = [];
+    for (const step of steps.split(', ')) {
+      const [who, ...actions] = step.split(' ');
+      const machine = people[who!]!;
+      for (const action of actions) {
+        if (['sync', 'push', 'pull'].includes(action)) await machine.run(action);
+        else if (action === 'cron') await machine.run('schedule', 'run', '--commit');
+        else if (action === 'commit') await commit(machine);
+        else if (action in EDITS) {
+          edit(machine, form, PATH, EDITS[action][0], EDITS[action][1]);
+          words.push(EDITS[action][1]);
+        } else await machine.ok('conflicts', PATH, '--resolve', action);
+      }
+    }
+    const all = Object.values(people);
+    const syncAll = async () => {
+      for (const machine of [...all, ...all.slice(0, -1)]) await machine.run('sync');
+    };
+    await syncAll();
+    const assertDecided = async (wanted: string) => {
+      for (const machine of all) {
+        const text = textOf(machine, PATH);
+        assert.equal(valuesIn(text), wanted);
+        assert.deepEqual(
+          words.filter((word) => !text.includes(word)),
+          [],
+        );
+        assert.ok(!fillers || text.includes(`k1,${fillers.ann}\n`));
+        assert.deepEqual(await listed(machine, PATH), []);
+      }
+    };
+    return { people, syncAll, assertDecided };
+  }
+
+  const STORIES = [
+    'ann door commit sync, ben end commit sync',
+    'ben end commit, ann door commit sync',
+    'ann door cron, ben end cron',
+    'ben end commit sync',
+    'ann door commit floor commit sync, ben end commit host commit sync',
+    'ann door commit, ben end commit sync, ann sync floor commit sync',
+    'ann door commit sync, ben end commit sync, carl host commit sync',
+    'carl host commit, ben end commit sync, carl sync, ann door commit sync',
+    'carl sync host commit sync, ann door commit sync, ben end commit sync',
+  ];
+  const ANSWERED = [
+    'ben sync, ann door commit sync, ben mine sync',
+    'ann theirs sync, ben end commit sync',
+  ];
+  const ANSWERED_EXPORTS = [
+    'ann door commit sync, ben row commit sync, ann sync theirs',
+    'ann door commit sync, ben row commit sync, ben mine',
+    'ann door commit export commit sync, ben end commit sync, ben mine',
+    'ann export cron, ben row cron, ben mine',
+    'ann door commit push, ben row commit push, ann pull, ben pull, ann floor commit sync, ben sync mine',
+    'ann door commit push, ben row commit push, ann pull, ben pull mine, ann floor commit',
+  ];
+  const ANSWERS = [
+    ['ben', 'mine', 'B/A/B'],
+    ['ann', 'mine', 'A/A/B'],
+    ['ann', 'theirs', 'B/A/B'],
+  ] as const;
+
+  for (const [at, [name, form]] of Object.entries(EDITED_FORMS).entries()) {
+    for (const [index, steps] of STORIES.entries()) {
+      if (!ALL_ROUNDS && index !== 2 * at) continue;
+      const [who, answer, wanted] = ANSWERS[(at + index) % ANSWERS.length]!;
+      it(`keeps the conflict in the form "${name}": ${steps}, ${who} ${answer}`, () =>
+        inWorld(async (world) => {
+          const { people, syncAll, assertDecided } = await play(world, form, steps);
+          const items = await listed(people.ann!, PATH);
+          // A released text lists each rival by itself.
+          if (form.strong) assert.notDeepEqual(items, []);
+          else
+            assert.deepEqual(
+              items.map(({ lost }) => lost.length),
+              [steps.includes('carl host') ? 2 : 1],
+            );
+          await people[who]!.ok('conflicts', PATH, '--resolve', answer);
+          await syncAll();
+          await assertDecided(wanted);
+        }));
+    }
+
+    const answered = [...ANSWERED, ...(form.fillers ? ANSWERED_EXPORTS : [])];
+    const usual = name === 'Ann rewrites' ? [ANSWERED[0]!, ANSWERED_EXPORTS[0]!] : [];
+    for (const steps of ALL_ROUNDS ? answered : usual) {
+      it(`keeps all edits and the answer in the form "${name}": ${steps}`, () =>
+        inWorld(async (world) => (await play(world, form, steps)).assertDecided('B/A/B')));
+    }
+  }
+});
+
+it('a notebook with a new plot is still the same document', () =>
+  inWorld(async (world) => {
+    const notebook = (text: string, code: string) => {
+      const plot = createHash('shake256', { outputLength: 20_000 }).update(code).digest('base64');
+      const outputs = [{ output_type: 'display_data', data: { 'image/png': plot } }];
+      const cells = [
+        { cell_type: 'markdown', id: 'text', source: [text] },
+        { cell_type: 'code', id: 'plot', outputs, source: [code] },
+      ];
+      return `${JSON.stringify({ cells, nbformat: 4 }, null, 1)}\n`;
+    };
+    const ann = world.machine('ann');
+    await ann.ok('init', '--no-recovery-key');
+    ann.write('sales.ipynb', notebook('Draft', 'plot(0)'));
+    await commit(ann);
+    const ben = await invite(ann, 'ben', '--via', ann.folder);
+    ann.write('sales.ipynb', notebook('Draft', 'plot(1)'));
+    ben.write('sales.ipynb', notebook('Final', 'plot(0)'));
+    for (const machine of [ann, ben]) await commit(machine);
+    await ben.ok('sync');
+    assert.equal(ben.read('sales.ipynb'), notebook('Final', 'plot(1)'));
+    assert.deepEqual(await listed(ben, 'sales.ipynb'), []);
+  }));

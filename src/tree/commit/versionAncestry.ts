@@ -24,7 +24,7 @@ import {
 } from '../../repo/history/api.js';
 import { nodeAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { isKeepingOp } from '../commit/keepEdited.js';
+import { isKeepingOp } from './keepEdited.js';
 import { bytesOfWhole } from '../text/contentSides.js';
 import { isSmallEdit } from '../text/mergeBytes.js';
 import { fieldsShown, renderDocumentAtPath, renderNode, textFormOf } from '../text/renderFile.js';
@@ -118,6 +118,18 @@ export class VersionAncestry {
     if (then.view.record(this.node).created === null) return null;
     const file = renderNode(then, this.node, this.path);
     return file?.type === 'file' ? file.read() : null;
+  }
+
+  /** Whether the version with these last edits builds on the one with the `earlier` edits. */
+  isMadeFrom(lastEdits: readonly Stamp[], earlier: readonly Stamp[]): boolean {
+    const lines = lastEdits.map((at) => this.walkBack(this.lastChangeAt(at)));
+    const isAncestor = (save: Save | undefined): boolean =>
+      save !== undefined &&
+      lines.some(
+        ({ saves, origin }) =>
+          saves.includes(save) || (origin !== null && includes(origin, save.ref)),
+      );
+    return earlier.every((at) => isAncestor(this.lastChangeAt(at)));
   }
 
   private readSaves(): void {
