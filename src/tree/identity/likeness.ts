@@ -11,6 +11,8 @@ export const RENAME_SHARE_MIN = 0.5;
 const SHARED_MIN = 0.5;
 /** A shorter text is a value, such as a number or a state. */
 const DOCUMENT_WORDS_MIN = 3;
+/** Data in Base64, such as a notebook's plot. A new one can outweigh all the words around it. */
+const EMBEDDED_DATA = /(?<![A-Za-z\d+/])[A-Za-z\d+/]{200}[A-Za-z\d+/]*/g;
 
 /** A note's first heading, or the title in its front matter. */
 export function titleOf(text: string): string | undefined {
@@ -50,7 +52,8 @@ export function isAnotherDocument(path: string, before: string, after: string): 
   if (haveSameWording(before, after) && haveOneTitle(path, before, after)) return false;
   const [shorter, longer] = before.length < after.length ? [before, after] : [after, before];
   if (shorter.trim() === '' || fractionOfLinesKept(shorter, longer) >= SHARED_MIN) return false;
-  const [was, is] = [wordsOf(before), wordsOf(after)];
+  const wordingOf = (text: string): ReadonlySet<string> => wordsOf(text.replace(EMBEDDED_DATA, ''));
+  const [was, is] = [wordingOf(before), wordingOf(after)];
   if (was.size < DOCUMENT_WORDS_MIN) return false;
   const isShared =
     lengthOf(sharedWords(was, is)) >= SHARED_MIN * Math.min(lengthOf(was), lengthOf(is));
