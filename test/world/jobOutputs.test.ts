@@ -27,7 +27,7 @@ describe('a failed job’s outputs', () => {
       const dump = binaryWith('dump', 300_000);
       const { ann, out } = await withSources(world, {
         'src/report': 'SECRET-report\n',
-        'src/id_ed25519': key,
+        'src/key': key,
         'src/dump': dump,
       });
       for (const name of ['one', 'two'])
@@ -41,7 +41,7 @@ describe('a failed job’s outputs', () => {
       const { exit, result } = await ann.run('job', 'output', 'one', '--failed', '--to', out);
       assert.deepEqual(
         [exit, result.paths, result.omitted[0].path],
-        [3, ['dist/dump', 'dist/report'], 'dist/id_ed25519'],
+        [3, ['dist/dump', 'dist/report'], 'dist/key'],
       );
       assert.deepEqual(fs.readFileSync(join(out, 'dist/dump')), dump);
       assert.equal(

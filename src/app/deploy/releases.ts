@@ -86,11 +86,13 @@ export class Releases {
   constructor(
     private readonly replica: Replica,
     readonly production: string,
+    /** Listing the tags reads all their moves. A tag that appears during a job's turn has no release. */
+    private readonly tags = listTags(replica).map(({ name }) => name),
   ) {}
 
   /** The releases to another tag, as its own jobs see them. */
   of(tag: string): Releases {
-    return new Releases(this.replica, tag);
+    return new Releases(this.replica, tag, this.tags);
   }
 
   newestMove(tag: string): TagMove | undefined {
@@ -184,7 +186,7 @@ export class Releases {
 
   /** True if any tag has a later build in that folder, such as a canary that waits for an approval. */
   isReplaced(build: BuildMove, folder: string): boolean {
-    return listTags(this.replica).some(({ name }) => this.of(name).hasLaterBuild(build, folder));
+    return this.tags.some((name) => this.of(name).hasLaterBuild(build, folder));
   }
 
   /** The releases under this name that have finished on any production, newest first. */
@@ -199,7 +201,7 @@ export class Releases {
   /** The releases to each tag that a job has named last. */
   productions(): readonly Releases[] {
     const start = finishTagOf('');
-    return listTags(this.replica).flatMap(({ name }) =>
+    return this.tags.flatMap((name) =>
       name.startsWith(start) ? this.of(name.slice(start.length)) : [],
     );
   }
@@ -261,7 +263,7 @@ export class Releases {
 
   /** The tags that name a state because `wn deploy` has released to this production. */
   tagsInUse(): readonly string[] {
-    return listTags(this.replica).flatMap(({ name }) => (this.isInUse(name) ? name : []));
+    return this.tags.flatMap((name) => (this.isInUse(name) ? name : []));
   }
 
   isInUse(tag: string): boolean {

@@ -7,7 +7,7 @@ import { leafOf } from '../../caps/attenuate.js';
 import type { Cap } from '../../caps/cap.js';
 import { whyHolderMayNotUse } from '../../caps/verdict.js';
 import { toHex } from '../../core/bytes.js';
-import { groupBy } from '../../core/collections.js';
+import { getOrInsert, groupBy } from '../../core/collections.js';
 import { hlcMs, stampTime, type Hlc } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
@@ -148,7 +148,7 @@ function* countingMoves(
   name: string,
   stored: Iterable<TagMove>,
 ): Generator<TagMove> {
-  const decisions = decisionsOn(replica, name);
+  const decisions = new Map(decisionsOn(replica, name));
   /** Ordinary moves that an older decision may yet overrule. */
   const waiting: TagMove[] = [];
   let firstDecided: CommitRef | null = null;
@@ -174,11 +174,22 @@ export function placeholderOfTag({ root }: ReplicaState, name: string): NodeId {
   return namePlaceholderId(root, placeholderNameOfTag(name));
 }
 
+/** One release asks dozens of times, and a tag has an entry for each of its releases. */
+const knownDecisions = new WeakMap<object, ReadonlyMap<string, number>>();
+
 /** The index of each entry that wrote the tag's placeholder, by `keyOfDecision`. */
-function decisionsOn(replica: ReplicaState, name: string): Map<string, number> {
+function decisionsOn(replica: ReplicaState, name: string): ReadonlyMap<string, number> {
+  const placeholder = placeholderOfTag(replica, name);
+  // Each decision replaces this object.
+  const { strong } = replica.view.record(placeholder);
+  if (strong === null) return new Map();
+  return getOrInsert(knownDecisions, strong, () => readDecisions(replica, placeholder));
+}
+
+function readDecisions(replica: ReplicaState, placeholder: NodeId): ReadonlyMap<string, number> {
   const decisions = new Map<string, number>();
   let after = 0;
-  const changes = replica.strong.history.changesOf(placeholderOfTag(replica, name));
+  const changes = replica.strong.history.changesOf(placeholder);
   for (const { index, author, effects } of changes) {
     const write = effects.findLast((effect) => effect.effect === 'set');
     if (write === undefined) continue;

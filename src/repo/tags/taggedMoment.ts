@@ -133,15 +133,24 @@ function findHead(replica: ReplicaState, { log, seq, salt }: TaggedHead): Commit
   return [...(salt.length > 0 ? repeats : []), { log, seq }].find(isHead) ?? null;
 }
 
+const ENTRIES_READ_MAX = 32;
+
 /** Later entries only concern claims, so a recovery that drops them leaves the state intact. */
 function lastWritingEntry({ strong }: ReplicaState, upTo: number): StoredMoment['entry'] {
-  const [any] = strong.history.commits();
-  for (let index = any === undefined ? 0 : upTo; index > 0; index--) {
+  const entryAt = (index: number): StoredMoment['entry'] => {
     const request = strong.history.requestAt(index);
-    if (request !== null && strong.history.commit(index).writes.length > 0)
-      return { index, request };
+    return request !== null && strong.history.commit(index).writes.length > 0
+      ? { index, request }
+      : null;
+  };
+  for (let index = upTo; index > Math.max(0, upTo - ENTRIES_READ_MAX); index--) {
+    const entry = entryAt(index);
+    if (entry !== null) return entry;
   }
-  return null;
+  // Each release adds claims and moves of tags, so the last write may be thousands of entries back.
+  let last = 0;
+  for (const { index } of strong.history.commits()) if (index <= upTo) last = Math.max(last, index);
+  return entryAt(last);
 }
 
 function voidRanges({ history, tables }: ReplicaState, frontier: Frontier): readonly VoidRange[] {
