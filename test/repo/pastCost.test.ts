@@ -8,11 +8,8 @@ import {
   frontierNow,
   type Frontier,
 } from '../../src/repo/history/frontier.js';
-import {
-  currentStateOf,
-  possiblyDifferingNodes,
-  stateAtFrontier,
-} from '../../src/repo/past/past.js';
+import { currentStateOf, stateAtFrontier } from '../../src/repo/past/past.js';
+import { possiblyDifferingNodes } from '../../src/repo/past/differingNodes.js';
 import { Replay } from '../../src/repo/past/replay.js';
 import type { Replica } from '../../src/repo/replica.js';
 import { World } from '../simulation/world.js';

@@ -139,6 +139,7 @@ describe('the check for secrets', () => {
       'was checked or masked before': [
         'app/runner/secrets.ts',
         'app/strong/fencing.ts',
+        'jobs/builds/outputRecord.ts',
         'jobs/client/logs.ts',
         'tree/commit/exactFiles.ts',
       ],

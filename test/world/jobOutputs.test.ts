@@ -51,13 +51,23 @@ describe('a failed job’s outputs', () => {
       fs.rmSync(out, { recursive: true });
 
       await ann.ok('purge', 'jobs/one.md', '--yes');
-      ann.write('dist/report', 'Another version.\n');
-      await ann.ok('commit');
       await ann.ok('purge', 'src/report', 'dist/report', '--yes');
       await world.advance(10_000);
       assert.deepEqual(secretsIn(world), []);
       const { failure } = await ann.run('job', 'output', 'two', '--failed', '--to', out);
       assert.match(failure!.message, /a purge has erased/);
+    }));
+
+  it('go with a purge that keeps the present version of one of their files', () =>
+    inWorld(async (world) => {
+      const { ann } = await withSources(world, { 'src/report': 'SECRET-report\n' });
+      await ann.run('job', 'submit', '--name', 'one', ...BUILD, 'fail');
+      for (const path of ['src/report', 'dist/report']) ann.write(path, 'Harmless.\n');
+      await ann.ok('commit');
+      await ann.ok('purge', 'src/report', 'dist/report', '--keep', '--yes');
+      await world.advance(10_000);
+      assert.deepEqual(secretsIn(world), []);
+      assert.equal(ann.read('dist/report'), 'Harmless.\n');
     }));
 });
 

@@ -29,6 +29,7 @@ import { lastOrderIndex, planOrders, sendOrders } from '../strong/purgeOrders.js
 import {
   findCopies,
   findNodes,
+  nothingAt,
   selectNodes,
   type SelectedFiles,
   type TextCopies,
@@ -70,6 +71,8 @@ export interface PurgeOptions {
   readonly confirm: (preview: PurgePreview) => Promise<boolean>;
   /** The further files that are erased with these, such as a job's output. */
   readonly relatedFiles: (replica: Replica, nodes: readonly NodeId[]) => readonly NodeId[];
+  /** What holds versions of these paths outside the workspace's files, such as a failed job's outputs. */
+  readonly otherVersions: (replica: Replica, paths: readonly string[]) => readonly NodeId[];
   /** Stops what is still writing to these files, such as a running job. Returns notes. */
   readonly stopWriters: (
     group: ConsensusClient,
@@ -102,7 +105,7 @@ async function orderAndErase(
   context: Context,
   repository: Repository,
   request: PurgeRequest,
-  { timeoutMs, force = false, confirm, relatedFiles, stopWriters }: PurgeOptions,
+  { timeoutMs, force = false, confirm, relatedFiles, otherVersions, stopWriters }: PurgeOptions,
 ): Promise<PurgeResult> {
   const { replica, own } = repository;
   const { paths: given = [], keep = false, ignore = false } = 'paths' in request ? request : {};
@@ -112,10 +115,16 @@ async function orderAndErase(
   // What the remotes have and this copy lacks would need a second round.
   await exchange(context, repository, 'pull');
   const outdated = await checkAnchorsCanFollow(context, repository, FORMAT_WITH_PURGES, force);
-  const named = [...new Set(given.flatMap((path) => findNodes(replica, path, keep)))];
+  const nodesAt = (path: string): readonly NodeId[] => {
+    const nodes = findNodes(replica, path, keep);
+    if (nodes.length > 0 || otherVersions(replica, [path]).length > 0) return nodes;
+    throw nothingAt(replica, path);
+  };
+  const named = [...new Set(given.flatMap(nodesAt))];
   const selectFiles = (keeps: boolean): SelectedFiles => {
     const related = keeps ? [] : relatedFiles(replica, named);
-    return selectNodes(repository, [...new Set([...named, ...related])], keeps);
+    const nodes = new Set([...named, ...related, ...otherVersions(replica, given)]);
+    return selectNodes(repository, [...nodes], keeps);
   };
   const shown =
     'paths' in request ? selectFiles(keep) : await selectMessage(replica, request.message);

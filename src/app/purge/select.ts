@@ -22,7 +22,7 @@ export interface SelectedFiles extends PurgeSelection {
   readonly quoted?: readonly string[];
 }
 
-/** Everything that is at or below `path`, or was there when it was deleted. Throws. */
+/** Everything that is at or below `path`, or was there when it was deleted. */
 export function findNodes(replica: Replica, path: string, keeps: boolean): readonly NodeId[] {
   const { view, index, purges } = replica;
   if (path === '') {
@@ -44,11 +44,9 @@ export function findNodes(replica: Replica, path: string, keeps: boolean): reado
   const renamed = found
     .filter(({ node, isShownFolder }) => isShownFolder && wasRenamed(replica, node))
     .map((each) => each.path);
-  const nodes = found
+  return found
     .filter((each) => !keeps || !each.isShownFolder || matchesPathFilter(each.path, renamed))
     .map(({ node }) => node);
-  if (nodes.length === 0) throw nothingAt(replica, path);
-  return nodes;
 }
 
 function wasRenamed(replica: Replica, node: NodeId): boolean {
@@ -93,7 +91,7 @@ export function selectNodes(
   };
 }
 
-function nothingAt(replica: Replica, path: string): WnError {
+export function nothingAt(replica: Replica, path: string): WnError {
   const moved = new FormerPaths(replica).at(path).at(-1);
   if (moved === undefined || replica.purges.scope.nodes.has(moved)) {
     return new WnError('not_found', `no commit here has ${path}`, {

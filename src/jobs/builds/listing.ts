@@ -83,13 +83,13 @@ export function writeEntry(target: string, shown: RenderedNode, dateMs?: number)
   writeNewFile(target, shown, dateMs);
 }
 
-export interface NewFile {
+export interface FileToWrite {
   readonly isPrivate: boolean;
   readonly executable: boolean;
   pieces(): Iterable<Uint8Array>;
 }
 
-export function writeNewFile(target: string, file: NewFile, dateMs?: number): void {
+export function writeNewFile(target: string, file: FileToWrite, dateMs?: number): void {
   const fd = fs.openSync(target, 'wx', newFileMode(file.isPrivate, file.executable));
   try {
     for (const piece of file.pieces()) writeFully(fd, piece);

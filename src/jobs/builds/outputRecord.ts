@@ -14,6 +14,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { registerWriteOp } from '../../tree/fields/fieldOps.js';
+import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { textOps } from '../../tree/text/textOps.js';
 import { readJobField, type LoadedJob } from '../client/load.js';
@@ -97,11 +98,34 @@ export function outputRecordOf(
   throw new WnError('invalid', `a purge has erased the outputs of ${found.job.name}`);
 }
 
-export function parseOutputRecord(text: string): OutputRecord | null {
+function parseOutputRecord(text: string): OutputRecord | null {
   const record = parseJson(text) as OutputRecord | null;
   if (typeof record !== 'object' || record === null) return null;
   const { foreign = [], asGiven = [], packed = [], omitted = [] } = record;
   return [foreign, asGiven, packed, omitted].every(Array.isArray) ? record : null;
+}
+
+/** The kept outputs of failed jobs that have a version of a file at or below one of `paths`. */
+export function failedOutputsWith(replica: Replica, paths: readonly string[]): readonly NodeId[] {
+  const { view, index } = replica;
+  return (view.entry(JOBS_FOLDER)?.united ?? [])
+    .flatMap((folder) =>
+      index
+        .namesEverIn(folder)
+        .filter((name) => name.endsWith('.left'))
+        .flatMap((name) => [...index.nodesEverNamed(folder, name)]),
+    )
+    .flatMap((node) => {
+      const { pack, packed = [] } = parseOutputRecord(view.text(node)) ?? {};
+      // Anybody who may write there can make such a record, so it must not lead to other files.
+      const isPack =
+        pack !== undefined &&
+        view.record(pack).created?.name.endsWith('.out') &&
+        isJobsFolder(replica, view.record(pack).created?.parent);
+      return isPack && packed.some(({ path }) => matchesPathFilter(path, paths))
+        ? [node, pack]
+        : [];
+    });
 }
 
 /** The files and links at a job's outputs. */

@@ -8,15 +8,12 @@ import { claimOn } from '../../app/group/requests/claimsHere.js';
 import { nullOn } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { FILE_BESIDE_JOB, JOBS_FOLDER } from '../model/job.js';
+import { FILE_BESIDE_JOB } from '../model/job.js';
 import { cancelJob } from './cancel.js';
 import { hasJobEnded, jobNameOfNode, readJobField } from './load.js';
 import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
 import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { outputPath } from './logs.js';
-import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { matchesPathFilter } from '../../tree/paths/names.js';
-import { parseOutputRecord } from '../builds/outputRecord.js';
 
 const POLL_MS = 250;
 
@@ -32,9 +29,8 @@ export function filesBesideJobs(replica: Replica, nodes: readonly NodeId[]): rea
   const { view, index, purges } = replica;
   const jobs = nodes.filter((node) => isJob(replica, node)).map((node) => view.record(node));
   const names = new Set(jobs.flatMap(({ created, placed }) => [created?.name, placed?.name]));
-  const copies = failedOutputsWith(replica, nodes);
-  if (names.size === 0) return copies;
-  const beside = index.nodes().filter((node) => {
+  if (names.size === 0) return [];
+  return index.nodes().filter((node) => {
     const { created } = view.record(node);
     return (
       created?.type === 'file' &&
@@ -44,31 +40,6 @@ export function filesBesideJobs(replica: Replica, nodes: readonly NodeId[]): rea
       !purges.scope.nodes.has(node)
     );
   });
-  return [...new Set([...beside, ...copies])];
-}
-
-/** The kept outputs of failed jobs that have a version of one of these files. */
-function failedOutputsWith(replica: Replica, nodes: readonly NodeId[]): readonly NodeId[] {
-  const { view, index } = replica;
-  const paths = nodes.map((node) => lastKnownPath(view, node));
-  return (view.entry(JOBS_FOLDER)?.united ?? [])
-    .flatMap((folder) =>
-      index
-        .namesEverIn(folder)
-        .filter((name) => name.endsWith('.left'))
-        .flatMap((name) => [...index.nodesEverNamed(folder, name)]),
-    )
-    .flatMap((node) => {
-      const { pack, packed = [] } = parseOutputRecord(view.text(node)) ?? {};
-      // Anybody who may write there can make such a record, so it must not lead to other files.
-      const isPack =
-        pack !== undefined &&
-        view.record(pack).created?.name.endsWith('.out') &&
-        isJobsFolder(replica, view.record(pack).created?.parent);
-      return isPack && packed.some(({ path }) => matchesPathFilter(path, paths))
-        ? [node, pack]
-        : [];
-    });
 }
 
 /**
