@@ -283,7 +283,7 @@ describe('a job’s files', function () {
     assert.equal((await run('cat list.txt')).output, lines('b', 'y'));
   });
 
-  it('in the worker’s folder keep a person’s edit, also one that merged during a command, and name it', async () => {
+  it('in the worker’s folder keep a person’s edit, also one that merged during a command, and fail the next job', async () => {
     host.write('list.txt', lines('person', 'y'));
     const name = await submit(`touch "$TOP/begun"; ${waitFor('merged')}`);
     await exists('begun');
@@ -295,7 +295,9 @@ describe('a job’s files', function () {
     await commit(desk, { 'list.txt': lines('c', 'x') });
     const { state, output } = await run('cat list.txt');
     const warning = 'isn’t up to date on this worker: an uncommitted change there is in the way';
-    assert.deepEqual([state, output], ['succeeded', `wn: list.txt ${warning}\n${merged}`]);
+    assert.equal(state, 'failed');
+    assert.equal(output, `wn: the job didn’t run, because list.txt ${warning}\n`);
+    assert.equal(textOf(join(host.root, 'list.txt')), merged);
     const metrics = await (await fetch(/http:\S+metrics/.exec(worker.log)![0])).text();
     assert.match(metrics, /^wn_worker_unwritten_file\{path="list.txt"\} 1$/m);
   });

@@ -27,7 +27,7 @@ describe('jobs that run make', function () {
     const desk = new Device(join(top, 'desk'), 'desk');
     const run = async (name: string, ...words: string[]): Promise<string> => {
       await desk.json(['job', 'submit', '--name', name, '--at', 'HEAD', ...words]);
-      await desk.json(['worker', '--once']);
+      assert.equal((await desk.run(['worker', '--once'])).status, 0);
       return textOf(join(desk.root, `jobs/${name}.1.txt`));
     };
     desk.write('Makefile', MAKEFILE);
