@@ -16,6 +16,7 @@ import { commandName } from '../core/hints/commandName.js';
 import { fetchWholeTexts } from '../app/remotes/oldVersions.js';
 import { FETCH_OLD_VERSIONS } from '../app/results/oldVersions.js';
 import { wholeVersionsOf } from '../repo/upkeep/api.js';
+import { entryThroughRenames } from '../tree/paths/followRenames.js';
 import { mayHaveWholeTexts } from '../tree/text/rewrites.js';
 import { OldMerges } from '../tree/versions/oldMerges.js';
 
@@ -71,10 +72,8 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     const { file, at } = await this.fileAndRevision(repository);
     const path = repository.path(file);
     const moment = await revisionUpTo(this.context, replica, at ?? '@');
-    const { view } = at === undefined ? replica : await stateAtMoment(replica, moment);
-    // A file that was renamed since can go by either name.
-    const today = replica.view.entry(path);
-    const entry = view.entry(repository.path(file, view)) ?? (today && view.entryOf(today.node));
+    const state = at === undefined ? replica : await stateAtMoment(replica, moment);
+    const entry = entryThroughRenames(state, repository.path(file, state.view));
     if (entry === null) {
       const when = at === undefined ? '' : ` at ${at}`;
       throw new WnError('not_found', `no committed file ${file}${when}`, {

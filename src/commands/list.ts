@@ -16,6 +16,7 @@ import {
 } from '../app/history/pastFiles.js';
 import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { stateAtMoment } from '../repo/past/api.js';
+import { entryThroughRenames } from '../tree/paths/followRenames.js';
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 
@@ -106,7 +107,8 @@ export default class List extends WnCommand<typeof List, ListResult> {
       at === undefined
         ? replica
         : await stateAtMoment(replica, await revisionUpTo(this.context, replica, at));
-    const top = words[0] === undefined ? '' : repository.printedPath(words[0], state.view);
+    const named = words[0] === undefined ? '' : repository.printedPath(words[0], state.view);
+    const top = entryThroughRenames(state, named)?.path ?? named;
     const keyOfFile = ({ path, node, deletedAt }: PastFile): Key => [
       false,
       deletedAt === undefined ? path : -Date.parse(deletedAt),

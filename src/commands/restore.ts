@@ -50,6 +50,7 @@ import { refuseHardReset } from '../app/history/refuseReset.js';
 import { yesToUndoFlag } from '../cli/options/deletionFlags.js';
 import { renderDiscarded, renderUnchanged, type DiscardedChanges } from '../cli/render/restored.js';
 import { laterEntries } from '../tree/history/laterFiles.js';
+import { withRenamesFollowed } from '../tree/paths/followRenames.js';
 import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../tree/paths/names.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 import { mayHaveOtherSpelling } from '../core/text/nameKey.js';
@@ -67,7 +68,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'stay. For 7 days, --saved brings the edited file back as it was, and commits it. If that takes ' +
     'back later changes, wn warns, and asks at a terminal. The path :/ is the whole workspace.\n\n' +
     'With --at, wn writes the files as they were at that revision, also deleted ones, and commits ' +
-    'them. Your uncommitted edits of those files are dropped in the same way. To take the ' +
+    'them. If nothing was at a path then, wn follows its renames, and the path stays. ' +
+    'Your uncommitted edits of those files are dropped in the same way. To take the ' +
     'restore back, run wn undo. With --source, or --at and --discard, wn commits nothing.\n\n' +
     'To choose a version in a conflict, use wn conflicts. A restore replaces the whole file, so wn names ' +
     'the other lines that it takes back there, and asks at a terminal.\n\n' +
@@ -160,12 +162,14 @@ export default class Restore extends CommitCommand<typeof Restore> {
     if (saved && to !== undefined)
       return commitCommandResult(await this.writeSavedTo(repository, to, paths));
     if (saved) return commitCommandResult(await this.restoreSaved(repository, paths));
-    const old = rev === undefined ? null : await this.revision(repository, rev);
+    let old = rev === undefined ? null : await this.revision(repository, rev);
     if (old !== null && this.flags['as-reset'])
       await refuseHardReset(repository.replica, rev!, old.frontier);
     if (old !== null && paths.some(mayHaveOtherSpelling))
       paths = pathsIn(await stateAtMoment(repository.replica, old));
     const targets = paths.map((path) => ({ path, isPattern: isPattern(repository, path) }));
+    const named = targets.flatMap((each) => (each.isPattern ? [] : each.path));
+    old &&= await withRenamesFollowed(repository.replica, old, outermost(named));
     if (to !== undefined)
       return commitCommandResult(await this.writeTo(repository, to, paths, old, deleted));
     const watched = targets.some((each) => each.isPattern) ? [''] : paths;

@@ -12,8 +12,14 @@ import { receiptOf } from '../app/strong/makeReceipt.js';
 import { nullOn } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { isIdPrefix, nodeByPrefix } from '../repo/history/api.js';
-import { stateAtMoment, type FoldedState } from '../repo/past/api.js';
+import {
+  momentOfCommit,
+  momentWithout,
+  stateAtMoment,
+  type FoldedState,
+} from '../repo/past/api.js';
 import { forEachPiece } from '../core/progress.js';
+import { entryThroughRenames } from '../tree/paths/followRenames.js';
 import { renderNode, type RenderedFile } from '../tree/text/renderFile.js';
 import type { Schema } from '../tree/fields/schema.js';
 import { taskNamedOrNull } from '../app/tasks/findTasks.js';
@@ -79,7 +85,9 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     }),
   };
   static override readonly flags = {
-    at: Flags.revision({ description: 'Show it as it was at this revision.' }),
+    at: Flags.revision({
+      description: 'Show it as it was at this revision, also if it had another name then.',
+    }),
     raw: Flags.boolean({
       description:
         'Print the exact bytes of the file and nothing else. Pulls an old version of a large file if it isn’t here.',
@@ -137,7 +145,10 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const folded = await this.foldedAt(repository);
     const schema = work.schemaInForce();
     const [what, ...more] = this.args.what ?? [];
-    const node = what === undefined ? replica.root : nodeAtPath(repository, folded, what);
+    const node =
+      what === undefined
+        ? replica.root
+        : (nodeAtPath(repository, folded, what) ?? renamedNode(repository, folded, what));
     if (more.length > 0) return this.showPathsOfCommit(repository, what ?? '', more);
     if (this.flags.raw) return this.writeFile(folded, node);
     if (node !== null && this.flags.receipt) return this.withReceipt(repository, node, schema);
@@ -252,7 +263,11 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const state = await stateAtMoment(replica, revision);
     const here = nodeAtPath(repository, state, path);
     const fromTop = entryByKey(state.view, path)?.node;
-    const node = here ?? fromTop ?? (await this.otherNode(repository, path, false));
+    const node =
+      here ??
+      fromTop ??
+      renamedNode(repository, state, path) ??
+      (await this.otherNode(repository, path, false));
     if (node === null) {
       throw new WnError('not_found', `nothing was at ${path} in ${at}`, {
         hint: say`to see what was there: ${wn('list', { at })}`,
@@ -311,6 +326,8 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     await repository.flush();
     const { replica } = repository;
     const view = this.#view;
+    const selected =
+      typeof paths === 'object' ? await withFormerPaths(replica, commit, paths) : paths;
     const { when, path } = styleFor(this.context);
     const options: ShownCommitOptions = {
       isForText: !this.context.json && !this.context.inBatch,
@@ -319,7 +336,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
       showsLines: view.patch,
       *pick(changes) {
         for (const change of applyView(changes, view))
-          if (isChangeSelected(paths, change.diff)) yield change;
+          if (isChangeSelected(selected, change.diff)) yield change;
       },
       shows: { time: when, path },
     };
@@ -426,4 +443,26 @@ function tooManyWords(words: readonly string[]): WnError {
 function nodeAtPath(repository: Repository, { view }: FoldedState, what: string): NodeId | null {
   const path = repository.printedPath(what, view);
   return path === '' ? view.root : (view.entry(path)?.node ?? null);
+}
+
+function renamedNode(repository: Repository, past: FoldedState, what: string): NodeId | null {
+  return entryThroughRenames(past, repository.printedPath(what))?.node ?? null;
+}
+
+/** Adds the paths that the files had just before and after a commit. */
+async function withFormerPaths(
+  replica: Repository['replica'],
+  commit: TimelineCommit,
+  paths: readonly string[],
+): Promise<readonly string[]> {
+  const after = momentOfCommit(replica, commit);
+  const states = [
+    await stateAtMoment(replica, momentWithout(after, commit)),
+    await stateAtMoment(replica, after),
+  ];
+  return paths.flatMap((path) =>
+    states.some(({ view }) => view.entry(path) !== null)
+      ? path
+      : states.map((state) => entryThroughRenames(state, path)?.path ?? path),
+  );
 }

@@ -117,7 +117,7 @@ describe('wn show', function () {
     const between = await desk.ok('show', 'tasks/7.md', '--at', '@~2');
     assert.deepEqual([between.fields.status, between.body], ['done', 'Rotate the keys.\n']);
     assert.equal((await desk.run('show', 'tasks/7.md')).failure?.code, 'not_found');
-    assert.equal((await desk.run('show', 'tasks/8.md', '--at', '@~1')).failure?.code, 'not_found');
+    assert.equal((await desk.ok('show', 'tasks/8.md', '--at', '@~1')).path, 'tasks/7.md');
     assert.equal((await desk.ok('show', 'tasks/8.md')).fields.status, 'done');
   });
 

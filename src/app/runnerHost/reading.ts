@@ -7,6 +7,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { committedSchema } from '../../tree/fields/committedSchema.js';
+import { entryThroughRenames } from '../../tree/paths/followRenames.js';
 import { renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
 import { worknodeResult, type WorknodeResult } from '../results/worknode.js';
 import { entryByKey } from '../../repo/spelling.js';
@@ -34,12 +35,10 @@ interface PathAtRevision {
 }
 
 /** Throws `not_found`. */
-export function nodeForRunner(
-  { view }: FoldedState,
-  path: string,
-  at: string | null = null,
-): NodeId {
-  const node = path === '' ? view.root : entryByKey(view, path)?.node;
+export function nodeForRunner(state: FoldedState, path: string, at: string | null = null): NodeId {
+  const { view } = state;
+  const node =
+    path === '' ? view.root : (entryByKey(view, path) ?? entryThroughRenames(state, path))?.node;
   if (node !== undefined) return node;
   const message =
     at === null ? `nothing at ${path} in this workspace` : `nothing was at ${path} in ${at}`;
@@ -62,7 +61,7 @@ export function fileForRunner(
   { path, at }: PathAtRevision,
 ): Pick<RenderedFile, 'hash' | 'size' | 'pieces'> {
   const node = nodeForRunner(state, path, at);
-  const shown = path === '' ? null : renderNode(state, node, path);
+  const shown = path === '' ? null : renderNode(state, node, state.view.pathOf(node) ?? path);
   if (shown?.type === 'file') return shown;
   if (shown?.type === 'symlink') {
     const target = utf8(shown.target);

@@ -7,14 +7,14 @@ import { getOrInsert } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { isTagOp, type Op } from '../../core/model/op.js';
-import { joinStates, type StatePart } from './joinedView.js';
+import { foldersAbove, joinStates, type StatePart } from './joinedView.js';
 import { pathOfKey } from './pathKeys.js';
 import { OverlayFold, PastFold, PastHistory } from './pastFold.js';
 import { strongIndexSeenAt } from '../fold/seen.js';
 import { frontierNow, type Frontier } from '../history/frontier.js';
 import type { CommitRef } from '../history/history.js';
 import type { ReplicaState } from '../replicaState.js';
-import { View, type BeforeListing } from '../view.js';
+import { View, type BeforeListing, type ViewEntry } from '../view.js';
 
 /** A folded state to read from: the replica's own or an earlier one. */
 export type FoldedState = ReplicaState | EarlierState;
@@ -46,7 +46,15 @@ export interface Moment {
   readonly later?: readonly LaterNodes[];
   /** Only for a release. Sorted by key, beginning with ''. The other fields then cover all parts. */
   readonly parts?: readonly MomentPart[];
+  /** Only for a restore. */
+  readonly formerPaths?: FormerPathMap;
 }
+
+/**
+ * Paths that were free at a moment, each with the path whose file or folder it shows. Null is for a
+ * folder that was made later. It shows those of its children that are in the map.
+ */
+type FormerPathMap = ReadonlyMap<string, string | null>;
 
 /** The moment of the files at and below a path, except where another part has a longer path. */
 export interface MomentPart {
@@ -83,11 +91,39 @@ export function stateAtMoment(replica: ReplicaState, moment: Moment): Promise<St
 
 /** Like `stateAtMoment`, but Ctrl-C has to wait for it. */
 export function stateAtMomentSync(replica: ReplicaState, moment: Moment): StateAtMoment {
+  const { formerPaths, ...plain } = moment;
+  if (formerPaths !== undefined) {
+    const state = stateAtMomentSync(replica, plain);
+    return { ...state, view: withFormerPaths(state.view, replica.view, formerPaths) };
+  }
   const [{ frontier }, strongIndex] = [moment, strongIndexAt(replica, moment)];
   if (moment.parts === undefined) return stateAtFrontier(replica, frontier, strongIndex, moment);
   const parts = openParts(replica, moment.parts);
   const joined = joinStates(replica, historyAt(replica, frontier), parts);
   return { source: replica, ...joined, frontier, strongIndex, parts };
+}
+
+/** Only look-ups by path change. `pathOf` still gives the path that a worknode had. */
+function withFormerPaths(view: View, present: View, formerPaths: FormerPathMap): View {
+  const formerOf = (path: string): string => {
+    const top = [path, ...foldersAbove(path)].find((each) => formerPaths.get(each) != null);
+    return top === undefined ? path : formerPaths.get(top)! + path.slice(top.length);
+  };
+  function entry(path: string): ViewEntry | null {
+    const found = formerPaths.get(path) === null ? present.entry(path) : view.entry(formerOf(path));
+    return found && { ...found, path, name: path.slice(path.lastIndexOf('/') + 1) };
+  }
+  function* walk(top = ''): Iterable<ViewEntry> {
+    if (formerPaths.get(top) === null) {
+      for (const { path } of present.children(top) ?? [])
+        if (formerPaths.has(path)) yield* [entry(path)!, ...walk(path)];
+      return;
+    }
+    const former = formerOf(top);
+    for (const found of view.walk(former))
+      yield { ...found, path: top + found.path.slice(former.length) };
+  }
+  return Object.assign(Object.create(view) as View, { entry, walk });
 }
 
 /** Drops a part at whose path no part has anything, as after a purge. */

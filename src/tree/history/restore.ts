@@ -99,7 +99,7 @@ export async function restoreAt(
   );
   const all = entries.filter((entry) => !isOldSideFile(work, entry));
   if (exact) requireWholeState(replica, before, all);
-  for (const { node, path: at } of all) await checkReadable(work, at, renderNode(before, node, at));
+  for (const entry of all) await checkReadable(work, entry.path, renderOld(before, entry));
   const tops = new Set(paths);
   const under = tops.has('') ? {} : { under: paths };
   const closed = new Set(
@@ -113,8 +113,8 @@ export async function restoreAt(
   const past = await stateAtMoment(replica, moment);
   const spared = new Map<ViewEntry, SkippedPath>();
   for (const file of unkept) {
-    const { node, path: at } = file.entry;
-    if (isThere(dir, at, renderNode(past, node, at))) continue;
+    const { path: at } = file.entry;
+    if (isThere(dir, at, renderOld(past, file.entry))) continue;
     // A file that no longer syncs doesn't keep the rest of its folder from coming back.
     if (!file.isUnsynced || tops.has(at)) refuseLoss([file]);
     spared.set(file.entry, {
@@ -129,8 +129,8 @@ export async function restoreAt(
   const wanted = all.filter((entry) => !spared.has(entry));
   const draftFiles = [...drafts.keys()].filter((path) => statOf(dir, path)?.kind !== 'folder');
   const replaced = new Set(
-    wanted.flatMap(({ node, path }) =>
-      drafts.has(path) && !isThere(dir, path, renderNode(past, node, path)) ? path : [],
+    wanted.flatMap(({ node, path, type }) =>
+      drafts.has(path) && !isThere(dir, path, renderOld(past, { node, path, type })) ? path : [],
     ),
   );
   await letWaitingChangesIn(work, wanted, drafts, under);
@@ -279,10 +279,10 @@ export async function writeUncommitted(
     const stayed = exact ? [...(await clearLaterFiles(work, state, past, later))] : [];
     for (const entry of wanted) checkKind(dir, entry);
     for (const entry of wanted) {
-      const { node, path: at, type } = entry;
+      const { path: at, type } = entry;
       const isNew = type !== 'folder' && !state.entries.has(at) && statOf(dir, at) !== null;
       if (!isNew) stayed.push(...(await writeOut(work, state, past, entry)));
-      else if (!isThere(dir, at, renderNode(past, node, at)))
+      else if (!isThere(dir, at, renderOld(past, entry)))
         stayed.push({
           path: at,
           why: 'a file that was never committed is there; move it away first',
@@ -309,9 +309,9 @@ export function writePastTo(
   const target = makeTarget();
   for (const top of tops) restoreFolders(target, states, parentPath(top));
   return entries.flatMap((entry) => {
-    const { node, path } = entry;
+    const { path } = entry;
     const isPrivate = isRestoredPrivately(states, entry);
-    const shown = renderNode(past, node, path);
+    const shown = renderOld(past, entry);
     if (shown === null) return [skippedAsMissing(states.present, past, entry)];
     const why = shown.type === 'symlink' ? whyNoLink(states.present, path, shown.target) : null;
     if (why !== null) return [{ path, why }];
@@ -476,6 +476,13 @@ function checkKind(dir: WorkDir, { path, type }: Pick<ViewEntry, 'path' | 'type'
   });
 }
 
+/** By the name that the file had then: `a.md` shows its fields as front matter, and `a.txt` doesn't. */
+function renderOld(past: FoldedState, { node, path, type }: FileAtPath): RenderedNode | null {
+  // The folder may have been made later, for files that were moved into it.
+  if (type === 'folder') return { type, isPrivate: isPrivateNode(past.view, node) };
+  return renderNode(past, node, past.view.pathOf(node) ?? path);
+}
+
 /** Throws `damage` if content that would be written can't be read. */
 async function checkReadable(
   work: WorkCopy,
@@ -524,7 +531,7 @@ async function writeContent(
 ): Promise<readonly SkippedPath[]> {
   const { dir } = work;
   const { node, path } = entry;
-  const shown = renderNode(past, node, path);
+  const shown = renderOld(past, entry);
   if (shown === null) return [skippedAsMissing(work.replica, past, entry)];
   if (await interruptiblyIfLarge(work, path, () => isThere(dir, path, shown))) return [];
   if (shown.type === 'folder') {

@@ -29,7 +29,7 @@ export function isRestoredPrivately({ past, present }: PastAndPresent, entry: Vi
 export function restoreFolders(dir: WorkDir, states: PastAndPresent, folder: string): void {
   if (folder === '' || statOf(dir, folder)?.kind === 'folder') return;
   restoreFolders(dir, states, parentPath(folder));
-  const entry = states.past.view.entry(folder);
+  const entry = states.past.view.entry(folder) ?? states.present.view.entry(folder);
   dir.makeFolder(folder, { isPrivate: entry !== null && isRestoredPrivately(states, entry) });
 }
 

@@ -7,7 +7,7 @@ import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';
 import { liveOpsExceptText, type NodeRecord } from '../../repo/fold/api.js';
-import type { Replica } from '../../repo/replica.js';
+import type { ReplicaState } from '../../repo/replicaState.js';
 import { splitPath } from './names.js';
 
 /** The time during which a worknode had one parent and name, from one stamp to the next. */
@@ -25,7 +25,7 @@ export class FormerPaths {
   /** By parent and name. */
   private stays: ReadonlyMap<string, readonly PlacementInterval[]> | null = null;
 
-  constructor(private readonly replica: Replica) {}
+  constructor(private readonly replica: ReplicaState) {}
 
   /** Worknodes that had this path below a folder; the last to leave it comes last. */
   at(path: string, folder: NodeId = this.replica.root): readonly NodeId[] {
@@ -51,7 +51,9 @@ export class FormerPaths {
   }
 }
 
-function placementIntervals(replica: Replica): ReadonlyMap<string, readonly PlacementInterval[]> {
+function placementIntervals(
+  replica: ReplicaState,
+): ReadonlyMap<string, readonly PlacementInterval[]> {
   const stays = [...replica.index.records()].flatMap(([node, record]) => {
     const placements = placementsOf(replica, node, record);
     return placements.map(({ parent, name, at: since }, index) => {
@@ -68,7 +70,7 @@ function placeOf(parent: NodeId, name: string): string {
 
 /** The placements of a worknode, oldest first. */
 export function placementsOf(
-  replica: Replica,
+  replica: ReplicaState,
   node: NodeId,
   { created, placed }: NodeRecord,
 ): readonly Placement[] {
