@@ -16,6 +16,8 @@ export interface GitCommit {
   readonly date: string;
   /** The author's time, in seconds since 1970. */
   readonly seconds: number;
+  /** The author's zone, in minutes east of UTC. */
+  readonly zoneMinutes: number;
 }
 
 export interface GitEntry {
@@ -113,7 +115,8 @@ export async function openWithIsomorphicGit(folder: string): Promise<GitReposito
         const { commit } = await git.readCommit({ ...repository, oid: id });
         const { tree, message, author } = commit;
         const date = new Date(author.timestamp * 1_000).toISOString().slice(0, 10);
-        commits.push({ id, tree, message, author: author.name, date, seconds: author.timestamp });
+        const time = { date, seconds: author.timestamp, zoneMinutes: -author.timezoneOffset };
+        commits.push({ id, tree, message, author: author.name, ...time });
         ids.add(id);
         id = shallow.has(id) ? undefined : commit.parent[0];
       }

@@ -28,6 +28,8 @@ export interface GenesisOptions {
   readonly deviceName: string;
   /** Public key of the recovery key. */
   readonly recovery: DeviceId | null;
+  /** Begins the salt of the genesis commit. */
+  readonly saltPrefix?: Uint8Array | undefined;
 }
 
 /** Creates a workspace: writes the repository's files and the genesis commit. */
@@ -78,12 +80,13 @@ function genesisCommit(
   birth: GenesisOptions,
   rng: Rng,
 ): Commit {
-  const { name, deviceName, recovery } = birth;
+  const { name, deviceName, recovery, saltPrefix = [] } = birth;
   const ops: readonly Op[] = [
     { op: 'genesis', name, clockAheadMaxMs: CLOCK_AHEAD_MAX_MS, recovery },
     { op: 'device', name: deviceName },
   ];
-  const bytes = encodeGroup({ salt: rng.bytes(16), scope: null, msg: null, ops });
+  const salt = Uint8Array.of(...saltPrefix, ...rng.bytes(16 - saltPrefix.length));
+  const bytes = encodeGroup({ salt, scope: null, msg: null, ops });
   const header = {
     ws: NO_WORKSPACE,
     dev: signer.publicKey,

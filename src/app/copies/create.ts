@@ -51,6 +51,8 @@ export interface InitOptions {
   readonly here: boolean;
   /** Keeps the data out of Git's folder. */
   readonly sandbox?: boolean;
+  /** Marks the genesis commit, as an import needs. */
+  readonly saltPrefix?: Uint8Array;
 }
 
 export interface CreatedWorkspace {
@@ -102,6 +104,7 @@ export async function makeWorkspace(
       name,
       deviceName: key.name,
       recovery: recovery && signerFromSeed(recovery.seed).publicKey,
+      saltPrefix: options.saltPrefix,
     });
     if (recovery !== null) {
       const text = encodeRecoveryKey({ ws: replica.ws, name, seed: recovery.seed });

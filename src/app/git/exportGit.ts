@@ -7,7 +7,13 @@ import type { NodeId } from '../../core/model/ids.js';
 import { FOLDER_MODE } from '../../node/disk/durable.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { frontierAtTime } from '../../repo/history/api.js';
-import { Replay, type FoldedState, type ReplayedState } from '../../repo/past/api.js';
+import {
+  gitDateOf,
+  Replay,
+  type FoldedState,
+  type GitDate,
+  type ReplayedState,
+} from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { listTags, isTagCommit, type Tag } from '../../repo/tags/api.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -45,11 +51,12 @@ interface ExportedTag {
   readonly time: Hlc;
 }
 
-/** A commit of the workspace, with the time, author and message for its Git commit. */
+/** A commit of the workspace, with the signature and message for its Git commit. */
 interface ExportStep {
   readonly time: Hlc;
   readonly strong: StrongCommit | null;
-  readonly author: string;
+  /** Git's line with the author and the date. */
+  readonly signature: string;
   readonly message: string;
 }
 
@@ -122,7 +129,7 @@ class FastImportScript {
     const { replica } = this;
     const replay = new Replay(replica);
     const waiting = tags.toReversed();
-    for (const [index, { time, strong, author, message }] of steps.entries()) {
+    for (const [index, { time, strong, signature, message }] of steps.entries()) {
       await replica.progress.step('exporting', index, steps.length);
       while ((waiting.at(-1)?.time ?? time) < time) yield* this.commandsForTag(waiting.pop()!.tag);
       const frontier = frontierAtTime(replica.history, time);
@@ -130,7 +137,7 @@ class FastImportScript {
       const changes = this.changesTo(state, this.files, changed);
       if (changes.length === 0) continue;
       this.commits++;
-      yield `commit refs/heads/${BRANCH}\ncommitter ${signatureOf(author, time)}`;
+      yield `commit refs/heads/${BRANCH}\ncommitter ${signature}`;
       yield* data(Buffer.from(message));
       for (const change of changes) yield* change;
       yield '\n';
@@ -144,7 +151,7 @@ class FastImportScript {
    */
   private *commandsForTag(tag: Tag): Generator<string | Uint8Array> {
     const { replica } = this;
-    const signature = signatureOf(deviceLabel(replica, tag.author), tag.hlc);
+    const signature = signatureOf(deviceLabel(replica, tag.author), dateInUtc(tag.hlc));
     const changes = this.changesTo(openTag(replica, tag).state, new Map(this.files), null);
     const isOnBranch = this.commits > 0 && changes.length === 0;
     if (!isOnBranch) {
@@ -193,23 +200,32 @@ class FastImportScript {
   }
 }
 
-function signatureOf(name: string, time: Hlc): string {
-  return `${name.replace(/[<>\n]/g, ' ')} <> ${Math.floor(hlcMs(time) / 1_000)} +0000\n`;
+function signatureOf(name: string, { seconds, zoneMinutes }: GitDate): string {
+  const minutes = Math.abs(zoneMinutes);
+  const offset = String(Math.floor(minutes / 60) * 100 + (minutes % 60)).padStart(4, '0');
+  return `${name.replace(/[<>\n]/g, ' ')} <> ${seconds} ${zoneMinutes < 0 ? '-' : '+'}${offset}\n`;
+}
+
+function dateInUtc(time: Hlc): GitDate {
+  return { seconds: Math.floor(hlcMs(time) / 1_000), zoneMinutes: 0 };
 }
 
 function listSteps(replica: Replica): readonly ExportStep[] {
   const { items } = timeline(replica, { limit: 0 });
   return items.toReversed().flatMap((listed): ExportStep[] => {
     if ('at' in listed) {
-      const author = deviceLabel(replica, listed.author);
+      const signature = signatureOf(deviceLabel(replica, listed.author), dateInUtc(listed.hlc));
       const message = strongCommitMessage(replica, listed) ?? '';
-      return [{ time: listed.hlc, strong: listed, author, message }];
+      return [{ time: listed.hlc, strong: listed, signature, message }];
     }
     const record = replica.history.record(listed);
     // The next commit of the log continues the same change.
     if (record === null || record.part || isTagCommit(replica, listed)) return [];
     const author = deviceLabel(replica, replica.history.log(listed.log)?.dev ?? '');
-    return [{ time: record.hlc, strong: null, author, message: messageOf(replica, listed) ?? '' }];
+    const signature = signatureOf(author, gitDateOf(replica, listed) ?? dateInUtc(record.hlc));
+    return [
+      { time: record.hlc, strong: null, signature, message: messageOf(replica, listed) ?? '' },
+    ];
   });
 }
 

@@ -18,7 +18,7 @@ import { runGit, startGit, type GitProcess } from './runGit.js';
 
 const LIST_COMMITS = [
   ...['rev-list', '--first-parent', '--reverse', '--encoding=UTF-8', '--ignore-missing'],
-  ...['--format=%x00%H%x00%T%x00%an%x00%as %at%x00%B%x00', 'HEAD', '--'],
+  ...['--format=%x00%H%x00%T%x00%an%x00%ai %at%x00%B%x00', 'HEAD', '--'],
 ];
 
 /** `core.fsmonitor` names a program, which Git would run when it reads the index. */
@@ -92,8 +92,11 @@ function parseSettings(output: string): ReadonlyMap<string, string> {
 function parseCommits(output: string): readonly GitCommit[] {
   const entries = output.matchAll(/\0(\w+)\0(\w+)\0([^\0]*)\0([^\0]*)\0([^\0]*)\0/g);
   return [...entries].map(([, id = '', tree = '', author = '', time = '', message = '']) => {
-    const [date = '', seconds] = time.split(' ');
-    return { id, tree, author, date, seconds: Number(seconds) || 0, message };
+    const [date = '', , zone, seconds] = time.split(' ');
+    // Such as -330 for `-0330`.
+    const offset = Number(zone) || 0;
+    const zoneMinutes = Math.trunc(offset / 100) * 60 + (offset % 100);
+    return { id, tree, author, date, seconds: Number(seconds) || 0, zoneMinutes, message };
   });
 }
 

@@ -14,6 +14,7 @@ import {
   type GitRepositoryReader,
 } from '../../node/readGit.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
+import { IMPORT_MARK, saltOfGitDate } from '../../repo/past/api.js';
 import type { View } from '../../repo/view.js';
 import { ScanMemory } from '../../tree/scan/scanMemory.js';
 import { rememberDecryptedFiles } from '../../tree/scan/encryptedFiles.js';
@@ -76,7 +77,7 @@ export async function importGit(
     if (git.settings !== null) attributes = new GitAttributes(git, env);
     const snapshots = await snapshotsOf(git, from);
     const options = { folder: root, noRecoveryKey: !context.interactive, here: false };
-    made = await makeWorkspace(context, options);
+    made = await makeWorkspace(context, { ...options, saltPrefix: IMPORT_MARK });
     const { location, recoveryKey } = made;
     let refused: readonly SkippedPath[] = [];
     const files: CheckedOutFile[] = [];
@@ -98,7 +99,7 @@ export async function importGit(
           if (done === snapshots.length - 1) memory.clear();
           if (written.some((path) => checkout.decrypted.has(path)))
             await rememberDecryptedFiles(replica.ports.storage, own.dir, checkout.decrypted);
-          refused = await commitAsking(context, own, messageOf(commit), answers);
+          refused = await commitAsking(context, own, commit, answers);
           const reasons = new Map(
             refused.map(({ path, why, looksLike }) => [
               path,
@@ -218,18 +219,23 @@ function whyNotInView(view: View, path: string, refused: readonly SkippedPath[])
 async function commitAsking(
   context: Context,
   own: WorkCopy,
-  message: string,
+  commit: GitCommit,
   answers: Record<'allowed' | 'leftOut', Set<string>>,
 ): Promise<readonly SkippedPath[]> {
-  const options = { message, force: true, isImport: true, allowedSecrets: answers.allowed };
-  const { refused } = await own.commit(options);
+  const { refused } = await own.commit({
+    message: messageOf(commit),
+    saltPrefix: saltOfGitDate(commit),
+    force: true,
+    isImport: true,
+    allowedSecrets: answers.allowed,
+  });
   const open = refused.filter(
     ({ path, guard }) => guard === 'secret' && !answers.leftOut.has(path),
   );
   const isEdit = (path: string): boolean => own.replica.view.entry(path) !== null;
   const allowed = new Set(await askAboutRefusedSecrets(context, open, isEdit));
   for (const { path } of open) answers[allowed.has(path) ? 'allowed' : 'leftOut'].add(path);
-  return allowed.size === 0 ? refused : commitAsking(context, own, message, answers);
+  return allowed.size === 0 ? refused : commitAsking(context, own, commit, answers);
 }
 
 /** FAT keeps only even seconds. */

@@ -1,10 +1,10 @@
 /** Lists deleted files, and the files of an earlier moment. */
 import { showTime } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
-import type { FoldedState } from '../../repo/past/api.js';
+import { shownTimeOf, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { toJson } from '../../tree/fields/field.js';
-import { listDeletions } from '../../tree/versions/deleted.js';
+import { listDeletions, type Deletion } from '../../tree/versions/deleted.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { readFields } from '../../tree/text/readFields.js';
 import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
@@ -21,7 +21,15 @@ export interface PastFile {
 export function deletedFiles(replica: Replica): readonly Required<PastFile>[] {
   return listDeletions(replica)
     .filter(({ node }) => replica.view.typeOf(node) !== 'folder')
-    .map(({ node, path, hlc }) => ({ node, path, deletedAt: showTime(hlc) }));
+    .map((each) => ({
+      node: each.node,
+      path: each.path,
+      deletedAt: timeOfDeletion(replica, each),
+    }));
+}
+
+export function timeOfDeletion(replica: Replica, { commit, hlc }: Deletion): string {
+  return showTime('index' in commit ? hlc : shownTimeOf(replica, commit, hlc));
 }
 
 /**

@@ -1,5 +1,4 @@
 /** Finds out whether a restore has changed nothing, and which restore would. */
-import { showTime } from '../../core/model/hlc.js';
 import { wn, workspacePath, type CommandFlags } from '../../core/hints/commandLine.js';
 import type { UserText } from '../../core/phrase.js';
 import {
@@ -18,6 +17,7 @@ import { resolveRevision } from '../results/revision.js';
 import { openTimeline } from '../results/timeline.js';
 import type { Repository } from '../workspace/repository.js';
 import { matcherOf, type DeletedFiles, type RestoreTarget } from './deletedFiles.js';
+import { timeOfDeletion } from './pastFiles.js';
 
 const FILES_NAMED_MAX = 3;
 
@@ -85,7 +85,7 @@ export async function otherRestores(
       files.map(({ path }) => shown(path)),
       FILES_NAMED_MAX,
     );
-    const purpose = `To bring back ${names}, deleted ${when(showTime(files[0].hlc))}`;
+    const purpose = `To bring back ${names}, deleted ${when(timeOfDeletion(replica, files[0]))}`;
     advice.push({ purpose, command: restore({ deleted: true }) });
   }
   const revision = await revisionBeforeLastEdit(repository, target);

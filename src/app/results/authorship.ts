@@ -1,6 +1,7 @@
 /** Author and time of a change, for `--json` and for people. */
 import { showHlc, showTime, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId, type LogId } from '../../core/model/ids.js';
+import { shownTimeOfStamp } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isNamedLikeOtherMember, memberNameOf, ownNameOf } from './memberNames.js';
 
@@ -18,8 +19,8 @@ export function authorship(replica: Replica, at: Stamp, author?: DeviceId): Auth
     replica,
     author ?? replica.history.log(stampLog(at))?.dev ?? '',
   );
-  const time = stampTime(at);
-  return { by: device, byName: deviceName, hlc: showHlc(time), time: showTime(time) };
+  const time = showTime(shownTimeOfStamp(replica, at));
+  return { by: device, byName: deviceName, hlc: showHlc(stampTime(at)), time };
 }
 
 export interface DeviceIdAndName {

@@ -2,6 +2,7 @@
 import { showHlc, showTime } from '../../core/model/hlc.js';
 import { showId, type CommitId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/api.js';
+import { shownTimeOf } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { shownMessageOf } from '../../tree/history/quotedMessages.js';
 import { authorOfLog, type DeviceAndMember } from './authorship.js';
@@ -11,6 +12,7 @@ export interface CommitHeading extends DeviceAndMember {
   readonly commit: string;
   readonly seq: number;
   readonly hlc: string;
+  /** For an imported commit, its date in Git. */
   readonly time: string;
   readonly msg: string | null;
   readonly level: 'local';
@@ -63,7 +65,7 @@ function headingOf(replica: Replica, ref: CommitRef): CommitHeading {
     ...authorOfLog(replica, ref.log),
     seq: ref.seq,
     hlc: showHlc(commit.header.hlc),
-    time: showTime(commit.header.hlc),
+    time: showTime(shownTimeOf(replica, ref, commit.header.hlc)),
     msg: messageOf(replica, ref),
     level: 'local',
     valid: record?.state === 'live',

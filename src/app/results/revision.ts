@@ -20,7 +20,6 @@ import {
   isIdPrefix,
   requireUnambiguousMatch,
   type CommitRef,
-  type History,
 } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isTagName } from '../../core/text/tagName.js';
@@ -34,7 +33,13 @@ import {
   type TagPlace,
 } from '../../repo/tags/api.js';
 import { openTag } from '../../tree/text/taggedFiles.js';
-import { momentOfCommit, strongIndexAt, momentWithout, type Moment } from '../../repo/past/api.js';
+import {
+  frontierAtShownTime,
+  momentOfCommit,
+  strongIndexAt,
+  momentWithout,
+  type Moment,
+} from '../../repo/past/api.js';
 import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
 import type { StrongCommit } from '../../repo/strong/api.js';
 import { countWithNoun } from './counted.js';
@@ -112,7 +117,7 @@ export async function resolveRevision(
   }
   if (ANCESTOR.test(text)) return resolveAncestor(replica, text, nowMs);
   const time = timeOf(text, nowMs);
-  if (time !== null) return atTime(history, time);
+  if (time !== null) return atTime(replica, time, text);
   // A name such as `beta` could also begin the id of a commit that arrives later.
   const tag = tagPlaceNamed(replica, text);
   if (tag !== null) return atTag(replica, tag);
@@ -147,7 +152,7 @@ export async function resolveRevisionUpTo(
   const isRounded = clock !== undefined && fraction === undefined;
   const ms = isRounded ? parseTypedTime(text, nowMs) : null;
   if (ms === null) return resolveRevision(replica, text, nowMs);
-  return atTime(replica.history, endOf(ms + (seconds === undefined ? 59_999 : 999)));
+  return atTime(replica, endOf(ms + (seconds === undefined ? 59_999 : 999)), text);
 }
 
 /**
@@ -217,9 +222,9 @@ async function resolveGitName(
   }
   const inBraces = AT_TIME.exec(text)?.[1];
   const ms = parseGitTime(inBraces ?? text, nowMs);
-  if (ms !== null) return atTime(replica.history, endOf(ms));
+  if (ms !== null) return atTime(replica, endOf(ms), text);
   const time = inBraces === undefined ? null : timeOf(inBraces, nowMs);
-  return time === null ? null : atTime(replica.history, time);
+  return time === null ? null : atTime(replica, time, inBraces ?? text);
 }
 
 function atHead(replica: Replica): Revision {
@@ -309,8 +314,12 @@ export function isTimeRevision(text: string, nowMs: number): boolean {
   return orNull(() => timeOf(text, nowMs) === null) !== true;
 }
 
-function atTime(history: History, time: Hlc): Revision {
-  return { frontier: frontierAtTime(history, time), commit: null, time, strong: null };
+/** A stamp goes by the commits' stamps. Any other time goes by the times that `wn log` shows. */
+function atTime(replica: Replica, time: Hlc, text: string): Revision {
+  const frontier = STAMP.test(text)
+    ? frontierAtTime(replica.history, time)
+    : frontierAtShownTime(replica, time);
+  return { frontier, commit: null, time, strong: null };
 }
 
 function atCommit(replica: Replica, commit: TimelineCommit): Revision {

@@ -15,8 +15,8 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
   static override readonly purpose = 'files';
   static override readonly summary = 'Make a workspace of a Git repository';
   static override readonly description =
-    'Each Git commit of the current branch becomes a commit here, with its message. Its author and ' +
-    'date are added to the message, because wn log shows the time of the import. Commits of merged ' +
+    'Each Git commit of the current branch becomes a commit here, with its message and its author’s date. ' +
+    'The author’s name is added to the message. Commits of merged ' +
     'branches come in with their merge.\n\n' +
     'If you name a folder inside a checkout, only that folder and the commits that changed it come ' +
     'in. If the workspace lacks a file of the last commit, such as a submodule, wn names it and exits with 3. It also warns of uncommitted changes and other branches. A partial clone that lacks objects is ' +

@@ -164,6 +164,11 @@ export function decodeGroupMessage(encoded: Uint8Array): string | null {
   return GROUP.decode([...readFirstItems(encoded, 3), []]).msg;
 }
 
+/** Reads nothing but the salt. */
+export function decodeGroupSalt(encoded: Uint8Array): Uint8Array {
+  return GROUP.decode([...readFirstItems(encoded, 1), null, null, []]).salt;
+}
+
 /** Where each op of a group begins, and where the last one ends. */
 export function opOffsetsInGroup(encoded: Uint8Array): Uint32Array {
   return offsetsOfInnerItems(encoded, 3);

@@ -22,6 +22,15 @@ export {
 } from './past.js';
 export { possiblyDifferingNodes } from './differingNodes.js';
 export {
+  frontierAtShownTime,
+  gitDateOf,
+  IMPORT_MARK,
+  saltOfGitDate,
+  shownTimeOf,
+  shownTimeOfStamp,
+  type GitDate,
+} from './gitDates.js';
+export {
   combineByPath,
   momentAtKey,
   momentOfParts,

@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { openRepositoryForCall } from '../../../src/app/workspace/repository.js';
+import { saltOfGitDate } from '../../../src/repo/past/api.js';
 import { Seeded } from '../../sim/random.js';
 import { whyNoGitServer } from '../../support/gitserver.js';
 import { skip } from '../../support/skip.js';
-import { workspaceOfOne, type Machine, type Workspace } from '../../commands/machine.js';
+import { Machine, workspaceOfOne, type Workspace } from '../../commands/machine.js';
 
 const NAMES = ['GIT_AUTHOR_NAME', 'GIT_AUTHOR_EMAIL', 'GIT_COMMITTER_NAME', 'GIT_COMMITTER_EMAIL'];
 const ANN = Object.fromEntries(NAMES.map((name) => [name, 'Ann']));
@@ -131,6 +133,110 @@ describe('a Git repository', () => {
     await desk.ok('clone', to, join(desk.root, 'copy'));
     const { mtimeMs } = fs.statSync(join(desk.root, 'copy', '10:30.md'));
     assert.equal(Math.floor(mtimeMs), Date.UTC(2019, 4, 6, 12));
+  });
+
+  /** Commit N has the Nth date, and writes N into a.txt. Returns the workspace's commands. */
+  async function importDated(dates: readonly string[], to = 'to') {
+    const from = join(desk.root, `${to}.git`);
+    execFileSync('git', ['init', '-q', from]);
+    for (const [at, date] of dates.entries()) {
+      fs.writeFileSync(join(from, 'a.txt'), `${at + 1}`);
+      git(from, 'add', '-A');
+      git(from, 'commit', '-qm', `number ${at + 1}`, '--date', date);
+    }
+    await desk.ok('import', 'git', from, `../${to}`);
+    const wn = (...words: string[]) => desk.ok('-C', `../${to}`, ...words);
+    const versionAt = async (time: string) =>
+      (await desk.run('-C', `../${to}`, 'show', 'a.txt', '--at', time)).result?.body ?? 'none';
+    return { from, wn, versionAt };
+  }
+  const march = (...days: number[]) => days.map((day) => `2021-03-${10 + day}T12:00:00Z`);
+
+  it('keeps its dates for the log, for --at and past a purge, but not for an audit', async () => {
+    const dates = march(1, 2, 3);
+    const times = dates.map((date) => new Date(date).toISOString());
+    const { wn, versionAt } = await importDated(dates);
+    const log = async (...flags: string[]) => (await wn('log', 'a.txt', ...flags)).items.reverse();
+    const commits = await log();
+    assert.deepEqual(
+      commits.map(({ time }) => time),
+      times,
+    );
+    assert.ok(parseInt(commits[0].hlc) > Date.UTC(2022, 0));
+    for (const [at, date] of dates.entries()) assert.equal(await versionAt(date), `${at + 1}`);
+    assert.equal(await versionAt('2021-03-11T11:59:59Z'), 'none');
+    assert.equal(await versionAt(commits[0].hlc), '1');
+    assert.deepEqual(await log('--since', '2021-03-11T13:00Z', '--until', dates[1]!), [commits[1]]);
+    const shown = await wn('show', 'a.txt');
+    assert.deepEqual([shown.created.time, shown.time], [times[0], times[2]]);
+    assert.equal((await wn('blame', 'a.txt', '--at', dates[1]!)).lines[0].time, times[1]);
+    assert.doesNotMatch(JSON.stringify(await wn('audit')), /2021-03/);
+
+    await wn('restore', 'a.txt', '--at', dates[0]!);
+    assert.ok((await log()).at(-1).time > '2022');
+    assert.deepEqual([await versionAt('@'), await versionAt('2022-01-01')], ['1', '3']);
+    await wn('purge', '--message', commits[1].commit, '--yes');
+    const { msg, time } = (await log())[1];
+    assert.deepEqual([msg, time, await versionAt(dates[1]!)], ['(purged)', times[1], '2']);
+  });
+
+  it('lets no other commit claim a date', async () => {
+    const { wn } = await importDated(march(1));
+    const [lap, ticket] = [new Machine(desk.root, 'lap'), join(desk.root, 'ticket')];
+    await wn('invite', '--act', 'write', '--via', join(desk.root, 'to'), '--out', ticket);
+    await lap.ok('join', ticket, lap.folder);
+    // The desk's own workspace is no import.
+    for (const machine of [lap, desk]) {
+      machine.write('forged.txt', 'new');
+      const repository = await openRepositoryForCall(machine.context());
+      const saltPrefix = saltOfGitDate({ seconds: 1e9, zoneMinutes: 0 });
+      await repository.own.commit({ message: 'old', saltPrefix }).finally(() => repository.close());
+      assert.ok((await machine.ok('log', 'forged.txt')).items[0].time > '2022');
+      assert.equal((await machine.run('show', 'forged.txt', '--at', '2022-01-01')).exit, 1);
+    }
+    assert.equal((await lap.ok('show', 'a.txt', '--at', '2022-01-01')).body, '1');
+  });
+
+  it('has a version for each time, although some dates are out of order', async () => {
+    // Commit 3 was rebased. The clocks of 5, 8 and 10 were wrong.
+    const odd = ['2099-01-01T00:00:00Z', '@1 +0000', '2021-12-01T00:00:00Z'];
+    const dates = [...march(1, 5, 2, 6), odd[0]!, ...march(7, 8), odd[1]!, ...march(9), odd[2]!];
+    const { versionAt } = await importDated([...dates, ...march(10, 11)]);
+    const found: string[] = [];
+    for (const time of march(0, 1, 4, 5, 6, 7, 9, 11)) found.push(await versionAt(time));
+    assert.deepEqual(found, ['none', '1', '1', '3', '4', '6', '9', '12']);
+  });
+
+  it('gets its dates and zones back, also after a second import without the program git', async () => {
+    const dates = ['2021-03-01T23:30:00-03:30', '2099-01-01T00:10:00+05:45', '@0 +0000'];
+    const { from, wn } = await importDated(dates);
+    await wn('export', 'git', '../out');
+    desk.env['PATH'] = from;
+    await desk.ok('import', 'git', '../out', '../again');
+    delete desk.env['PATH'];
+    await desk.ok('-C', '../again', 'export', 'git', '../last');
+    const datesIn = (folder: string) => git(folder, 'log', '--format=%aI');
+    for (const name of ['out', 'last']) assert.equal(datesIn(join(desk.root, name)), datesIn(from));
+  });
+
+  it('gives old versions by the present path, after a folder was renamed', async () => {
+    const from = repository(
+      'from',
+      { 'old/a.md': 'one\n', 'old/b.md': 'other\n' },
+      { 'old/a.md': 'two\n' },
+    );
+    git(from, 'mv', 'old', 'new');
+    git(from, 'rm', '-qf', 'new/b.md');
+    git(from, 'commit', '-qm', 'rename', '--date', '2021-03-01T12:00:00Z');
+    await desk.ok('import', 'git', from, '../to');
+    assert.equal(
+      (await desk.ok('-C', '../to', 'show', 'new/a.md', '--at', 'HEAD~2')).body,
+      'one\n',
+    );
+    const { items } = await desk.ok('-C', '../to', 'list', '--deleted');
+    assert.equal(items[0].deletedAt, '2021-03-01T12:00:00.000Z');
+    await desk.ok('-C', '../to', 'restore', 'new', '--at', 'HEAD~2');
+    assert.deepEqual(contents(join(desk.root, 'to')), { 'new/a.md': 'one\n' });
   });
 
   it('comes in without the program git, too', async () => {
