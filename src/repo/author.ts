@@ -31,7 +31,7 @@ import type { CommitRef } from './history/history.js';
 import type { CommitIntake } from './intake.js';
 import type { ReplicaState } from './replicaState.js';
 import { depsOfChange, depsOfRepeat } from './history/chooseDeps.js';
-import { DepsForEarlierPrograms } from './earlierDeps.js';
+import { DepsBeforeFormat4 } from './earlierDeps.js';
 import { takeFounderSeat } from './strong/seat.js';
 import { refuseFutureGenesis } from './futureGenesis.js';
 import {
@@ -61,7 +61,7 @@ interface MadeChange {
 export type LastTextOps = Pick<ReadonlyMap<NodeId, TextOpId | undefined>, 'get'>;
 
 export class CommitAuthor {
-  private readonly earlierDeps: DepsForEarlierPrograms;
+  private readonly earlierDeps: DepsBeforeFormat4;
   /** The last commit that `noteWritten` recorded, so that it isn't recorded twice. */
   private noted = '';
   /** True if another process may have changed `place`. */
@@ -79,7 +79,7 @@ export class CommitAuthor {
     /** The capabilities that this device received when it joined, or later. */
     public joining: JoinCredentials | null,
   ) {
-    this.earlierDeps = new DepsForEarlierPrograms(replica);
+    this.earlierDeps = new DepsBeforeFormat4(replica);
   }
 
   /**

@@ -1,8 +1,9 @@
 /**
- * The further deps that a change needs before format 4. There, deletes, revocations and the bases of
- * text ops count only what a log has named itself (`History.knows`), and earlier programs look no
- * further for the past of a person's commit. So a change names each log that has moved. Only a runner
- * leaves out the other runners that its change doesn't concern.
+ * The further deps that a change needs in a workspace of format 1 to 3, which `wn init` still makes. In
+ * such commits, deletes, revocations and the bases of text ops count only what a log has named itself
+ * (`History.knows`). Without these deps, every copy takes a delete for concurrent with edits that its
+ * author has seen, and the deleted file comes back. So a change names each log that has moved. Only a
+ * runner leaves out the other runners that its change doesn't concern.
  */
 import { stampLog } from '../core/model/hlc.js';
 import type { LogId, NodeId } from '../core/model/ids.js';
@@ -12,7 +13,7 @@ import type { NodeRecord } from './fold/node.js';
 import type { CommitRef, History } from './history/history.js';
 import type { ReplicaState } from './replicaState.js';
 
-export class DepsForEarlierPrograms {
+export class DepsBeforeFormat4 {
   /** Logs whose newest folded commit the author's log hasn't named. Null if unknown. */
   private moved: Set<LogId> | null = null;
 

@@ -1,6 +1,6 @@
 /** Short form of `npm run soak -- deps`, and bugs that it must find. */
 import assert from 'node:assert/strict';
-import { DepsForEarlierPrograms } from '../../src/repo/earlierDeps.js';
+import { DepsBeforeFormat4 } from '../../src/repo/earlierDeps.js';
 import { Causality } from '../../src/repo/history/causality.js';
 import { PastIndex } from '../../src/repo/index/pasts.js';
 import { TipIndex } from '../../src/repo/index/tips.js';
@@ -73,7 +73,7 @@ const FAULTS: Readonly<Record<string, readonly [() => () => void, RegExp]>> = {
     /knows the wrong commits/,
   ],
   'few deps before the upgrade': [
-    () => plant(DepsForEarlierPrograms.prototype, 'logsFor', () => () => []),
+    () => plant(DepsBeforeFormat4.prototype, 'logsFor', () => () => []),
     /another result|outside its past/,
   ],
 };

@@ -355,7 +355,10 @@ export class ConcurrentText {
     setBounded(this.#texts, key, text, TEXTS_MAX);
   }
 
-  /** Converts runs that were typed on the text shown at some heads. */
+  /**
+   * Converts runs that were typed on the text shown at some heads. Stored ops count their positions in
+   * the merge by characters, so the `settling` runs must come first (see `textOps`).
+   */
   edited(heads: readonly TextOpId[], runs: readonly TextRun[], rules?: number): PreparedTextEdit {
     const version = this.#versionAt(heads);
     for (const head of version) this.#graph.requireFloor([head]);

@@ -1,5 +1,5 @@
 /**
- * Lists what the merge of an older program has lost. That merge counts if such a program wrote one
+ * Lists what a merge by older rules has lost. That merge counts if a stored op with their mark is one
  * of the merged versions, or edits the result. All programs must show the same text then, so each
  * place in which the newer merge differs becomes a clash.
  */

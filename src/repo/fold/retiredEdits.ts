@@ -1,6 +1,6 @@
 /**
- * Decides about the text ops of retired commits (`./restampedLogs.ts`). A copy that lacks
- * the repeats, or runs an earlier wn, shows the originals' text, and people edit it there. If that
+ * Decides about the text ops of retired commits (`./restampedLogs.ts`). Stored edits may build
+ * on the originals' text, which a copy shows for as long as it lacks the repeats. If that
  * text were void, only scraps of their edits would remain. So an op counts if another log builds on it.
  */
 import type { NodeId } from '../../core/model/ids.js';

@@ -1,6 +1,6 @@
 /**
  * The rule for deps: a change names the tips, which have all other folded commits in their past.
- * Before format 4 it also names what earlier programs need (`earlierDeps.ts`).
+ * Before format 4 it also names the logs that its deletes and revocations must count (`earlierDeps.ts`).
  */
 import { DEPS_MAX } from '../../core/limits.js';
 import type { CommitId, LogId } from '../../core/model/ids.js';
@@ -10,9 +10,9 @@ import { commitKey, type CommitRef, type History } from './history.js';
 export function depsOfChange(
   history: History,
   previous: CommitRef | null,
-  forEarlierPrograms: () => Iterable<LogId>,
+  logsBeforeFormat4: () => Iterable<LogId>,
 ): CommitRef[] {
-  const logs = new Set(history.hasTeamFormat ? [] : forEarlierPrograms());
+  const logs = new Set(history.hasTeamFormat ? [] : logsBeforeFormat4());
   for (const log of history.causality.tipLogs()) logs.add(log);
   return Array.from(logs, (log) => ({ log, seq: history.log(log)!.folded })).filter(
     ({ log, seq }) => log !== previous?.log || seq > previous.seq,

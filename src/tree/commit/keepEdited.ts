@@ -1,7 +1,7 @@
 /**
  * Lets a write through the group win against a concurrent delete, as any other edit does. The fold
- * can't do that: once the field is released, earlier versions of wn hide the file, and all versions
- * must show the same files. So a copy that finds such a file commits an edit that changes nothing.
+ * can't do that: in stored history the file is hidden once the field is released, and that history
+ * must keep its meaning. So a copy that finds such a file commits an edit that changes nothing.
  * The delete's author hasn't seen that edit, so the file stays and the delete is a conflict.
  */
 import { WnError } from '../../core/errors.js';

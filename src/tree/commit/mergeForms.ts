@@ -9,7 +9,7 @@
  * - The sides edited different whole versions, so the fold merges their texts against too old a base.
  * - Both sides edited a text that the group has released, which is stored as one value.
  *
- * The result is an ordinary commit, so that older programs get it, too. If several devices make
+ * The result is an ordinary commit, because a new rule in the fold would change stored history. If several devices make
  * that commit, their changes are equal and merge without a conflict.
  */
 import type { Signer } from '../../core/model/crypto.js';

@@ -1,7 +1,7 @@
 /**
  * Makes one note of two that were created under one name, if one is empty or contained in the
  * other. Notes programs create the note of the day from a template on each device that opens it.
- * The fold shows both notes, as all versions of wn must. So a commit deletes the contained one, and
+ * The fold shows both notes, and stored history must keep that meaning. So a commit deletes the contained one, and
  * a concurrent edit of that note still beats the delete.
  */
 import type { Signer } from '../../core/model/crypto.js';

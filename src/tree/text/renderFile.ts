@@ -214,7 +214,7 @@ export function involvesStrongText(
 /**
  * The text that was on disk, without the fields rendered into it; null if no known version matches
  * the file. If a text was written as a whole, the entry may name another version than the file
- * held. Older programs named the document's version, and a recovered strong log renumbers its
+ * held. Entries from earlier releases name the document's version, and a recovered strong log renumbers its
  * versions. So the file's hash decides.
  */
 export function lastTextOnDisk(
@@ -239,7 +239,7 @@ export function lastTextOnDisk(
 }
 
 /**
- * Before an upgrade, an older program may have written its own merge to the entry's file. Returns
+ * A file on disk may still hold the merge by older rules that was written before an upgrade. Returns
  * that merge if it differs from today's, so that the difference doesn't pass for the user's edit.
  */
 export function olderMergeOnDisk(

@@ -23,10 +23,12 @@ const TEXT_OP_BYTES_TARGET = 256 * 1024;
  * Text ops for runs typed on the document at `heads`, split so that each fits a group. The first op
  * names its base, unless that is the author's own last run.
  *
- * Older programs may show another text for a merge at `heads`. Then an extra op comes first that
- * produces the merged text for them. This op counts as long as everything that was merged does.
+ * The format counts an op's positions in the text that its base gives when merged by characters. At
+ * several `heads`, the user has edited another text: the merge by units. So a settling op comes first,
+ * which turns the first text into the second. Without that op, every other copy applies the edit at the
+ * wrong positions, and garbles the file. The op counts as long as everything that was merged does.
  *
- * If the runs were typed on an older program's merge, `olderRules` makes the ops say so.
+ * If the file on disk held a merge by older rules, `olderRules` makes the ops say so.
  */
 export function textOps(
   replica: Replica,
