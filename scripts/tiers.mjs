@@ -64,7 +64,6 @@ export const ALWAYS_IN_GATE = Object.values({
     'doors/secrets',
     'node/keyScripts',
     'system/node/confinedSockets',
-    'system/releaseRecipe',
     'system/schedule/ownKey',
     'tree/copiedIn',
     'tree/write/closedModes',

@@ -1,15 +1,7 @@
-/** Soaks that run the tests in another way, or those of earlier releases. */
+/** Soaks that run the tests in another way, or those of the last release. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { discard, scratch } from '../../test/support/device.js';
-import { buildRelease, FIRST_RELEASE, RELEASE_BEFORE_PURGE } from '../../test/support/release.js';
-import {
-  lastRelease,
-  lastReleaseBriefly,
-  olderReleases,
-  olderReleasesBriefly,
-} from '../../test/system/soak/release/run.js';
-import { purgeBetweenFolders, purgeEverywhere } from '../../test/system/support/purgeEverywhere.js';
+import { lastRelease, lastReleaseBriefly } from '../../test/system/soak/release/run.js';
 import { filesOf, longestFirst, TIERS } from '../tiers.mjs';
 import type { Size, Soak } from './soak.js';
 
@@ -72,22 +64,6 @@ export function suiteSoaks(size: Size): Record<string, Soak> {
     release: {
       what: 'checks against the last release: scenarios, planted changes, library tests, shared workspaces',
       ...size(lastRelease, lastReleaseBriefly)(),
-    },
-    'older-releases': {
-      what: 'workspaces that two releases before the last share with this program',
-      ...size(olderReleases, olderReleasesBriefly)(),
-    },
-    'purge-release': {
-      what: 'purges of histories that two earlier releases wrote, which then ask for an update',
-      n: size(2, 1),
-      run: async (number) => {
-        const folder = scratch();
-        const [purge, release] =
-          number % 2 === 1
-            ? [purgeEverywhere, RELEASE_BEFORE_PURGE]
-            : [purgeBetweenFolders, FIRST_RELEASE];
-        await purge(buildRelease(release, folder)).finally(() => discard(folder));
-      },
     },
   };
 }

@@ -4,10 +4,6 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './program.js';
 
-/** The first program with format 1. It knows no storages. */
-export const FIRST_RELEASE = '8c4cb6b';
-/** It knows neither purges nor late work. Its program must sync with today's. */
-export const RELEASE_BEFORE_PURGE = '5343d63f';
 /** All releases, the newest first. Each name is a tag or a commit. `test/abi` has a repository of each. */
 export const RELEASES = [
   '4e447ed38',
@@ -19,8 +15,8 @@ export const RELEASES = [
   'bd48f2e7',
   'e164762a',
   'd830cb9f',
-  RELEASE_BEFORE_PURGE,
-  FIRST_RELEASE,
+  '5343d63f',
+  '8c4cb6b',
 ] as const;
 /** Results are compared only with this one, since each release was compared with the one before it. */
 export const [LAST_RELEASE] = RELEASES;

@@ -33,7 +33,6 @@ export class NginxFleet {
   readonly answers = new Set<string>();
   readonly #top = scratch();
   readonly #started: ReturnType<NginxFleet['start']>[] = [];
-  readonly #followers = new Map<string, ReturnType<NginxFleet['start']>>();
   #anchor: AnchorProcess | undefined;
   #reader: NodeJS.Timeout | undefined;
 
@@ -101,13 +100,7 @@ export class NginxFleet {
   }
 
   follow(server: string): void {
-    this.#followers.set(server, this.start(server, 'cd site; exec wn sync --follow'));
-  }
-
-  async stopFollowing(server: string): Promise<void> {
-    const { child, ended } = this.#followers.get(server)!;
-    child.kill();
-    await ended;
+    this.start(server, 'cd site; exec wn sync --follow');
   }
 
   /** After a reload, old and new workers of nginx both answer for a moment, so one answer proves little. */

@@ -1,4 +1,4 @@
-/** The scripts for releases that the guide of 0.7.0 has. Users' pipelines still run them. */
+/** A release made of single commands, which the jobs of `ciJob.ts` run under a claim. */
 
 /** The last lines of a job that has built `dist/`. */
 export const JOB_LINES = `echo "$WN_TICKET" | wn join - state --as ci

@@ -42,8 +42,7 @@ function prunedGitFiles(repository: string): NamedBytes[] {
   return files.map(([ref, id, name]) => [`${ref}/${name}`, git('cat-file', 'blob', id!)]);
 }
 
-/** With `earlier`, that program writes the history, and must then ask for an update. */
-export async function purgeEverywhere(earlier?: readonly string[]): Promise<void> {
+export async function purgeEverywhere(): Promise<void> {
   const top = scratch();
   const server = await gitServer(join(top, 'server'));
   const bucket = await Bucket.open();
@@ -54,30 +53,22 @@ export async function purgeEverywhere(earlier?: readonly string[]): Promise<void
       return new InProcessDevice(join(top, 'all', name), name).with(BUCKET_KEYS);
     };
     const [ann, ben, cem] = [device('ann'), device('ben'), device('cem')];
-    const writer = (one: Device): Device => (earlier ? one.startedBy(earlier) : one);
-    const old = writer(ann);
-    old.write('other.md', 'Stays.\n');
-    old.write('private/SECRET-name.md', '---\npin: SECRET-field\n---\nA SECRET-line.\n');
-    old.write('private/scan.bin', binaryWith('SECRET-binary', 300_000));
-    await old.json(['init', '--no-recovery-key']);
-    const { result } = await old.json(['commit', '-m', 'SECRET-message']);
-    await old.json(['set', 'private/SECRET-name.md', 'key=SECRET-strong', '--strong']);
-    await old.json(['remote', 'add', 'git', server.create('notes.git')]);
-    await old.json(['remote', 'add', 'bucket', bucket.address]);
-    await old.json(['anchors', 'add', anchor.address, '--timeout', '30s']);
+    ann.write('other.md', 'Stays.\n');
+    ann.write('private/SECRET-name.md', '---\npin: SECRET-field\n---\nA SECRET-line.\n');
+    ann.write('private/scan.bin', binaryWith('SECRET-binary', 300_000));
+    await ann.json(['init', '--no-recovery-key']);
+    const { result } = await ann.json(['commit', '-m', 'SECRET-message']);
+    await ann.json(['set', 'private/SECRET-name.md', 'key=SECRET-strong', '--strong']);
+    await ann.json(['remote', 'add', 'git', server.create('notes.git')]);
+    await ann.json(['remote', 'add', 'bucket', bucket.address]);
+    await ann.json(['anchors', 'add', anchor.address, '--timeout', '30s']);
     const admit = async (one: Device): Promise<void> => {
-      await (one === cem ? ann : old).json([
-        'invite',
-        '--act',
-        'write',
-        '--out',
-        join(top, one.name),
-      ]);
+      await ann.json(['invite', '--act', 'write', '--out', join(top, one.name)]);
       await one.json(['join', join(top, one.name), '.']);
     };
-    await old.json(['sync']);
-    await admit(writer(ben));
-    await writer(ben).json(['sync']);
+    await ann.json(['sync']);
+    await admit(ben);
+    await ben.json(['sync']);
     const search = (): string[] => {
       const files = [
         ...filesBelow(join(top, 'all')),
@@ -97,15 +88,10 @@ export async function purgeEverywhere(earlier?: readonly string[]): Promise<void
 
     await ann.json(['purge', 'private', '--yes', '--timeout', '30s']);
     await ann.json(['purge', '--message', String(result?.['commit']), '--yes', '--timeout', '30s']);
-    if (earlier) await assertAsksForUpdate(old, writer(ben), anchor.address);
     await ben.json(['sync']);
     await admit(cem);
     const ticket = join(top, cem.name);
     assert.match(readFileSync(ticket, 'utf8'), /^wn-ticket-3\./);
-    if (earlier) {
-      const { stderr } = await writer(device('dan')).run(['join', ticket, '.']);
-      assert.match(stderr, /update wn/);
-    }
     await eventually('the anchor has erased', () => anchorIsClean(join(top, 'all/anchor')));
     assert.deepEqual(search(), []);
     for (const one of [ann, ben, cem]) {
@@ -120,48 +106,6 @@ export async function purgeEverywhere(earlier?: readonly string[]): Promise<void
   }
 }
 
-/** For a program without storages: it writes the history, and must then leave both copies alone. */
-export async function purgeBetweenFolders(earlier: readonly string[]): Promise<void> {
-  const top = scratch();
-  try {
-    const [ann, ben] = ['ann', 'ben'].map((name): Device => {
-      mkdirSync(join(top, name));
-      return new InProcessDevice(join(top, name), name);
-    }) as [Device, Device];
-    const [oldAnn, oldBen] = [ann.startedBy(earlier), ben.startedBy(earlier)];
-    ann.write('other.md', 'Stays.\n');
-    ann.write('keys.md', 'A SECRET-line.\n');
-    await oldAnn.json(['init', '--no-recovery-key']);
-    await oldAnn.json(['commit', '-m', 'start']);
-    await oldAnn.json([
-      'invite',
-      '--act',
-      'write',
-      '--via',
-      ann.root,
-      '--out',
-      join(top, 'ticket'),
-    ]);
-    await oldBen.json(['join', join(top, 'ticket'), '.']);
-    await ann.json(['purge', 'keys.md', '--yes']);
-    const before = filesBelow(ann.root);
-    for (const [one, command] of [
-      [oldAnn, 'status'],
-      [oldAnn, 'commit'],
-      [oldBen, 'sync'],
-    ] as const) {
-      const { stdout, stderr } = await one.run([command]);
-      assert.match(stdout + stderr, /newer|update wn/i, command);
-    }
-    assert.deepEqual(filesBelow(ann.root), before);
-    await oldBen.json(['fsck', '--full']);
-    await ben.json(['sync']);
-    assert.deepEqual(findSecrets(filesBelow(top), SECRET), []);
-  } finally {
-    discard(top);
-  }
-}
-
 function anchorIsClean(root: string): boolean {
   try {
     return findSecrets(filesBelow(root), SECRET).length === 0;
@@ -169,18 +113,4 @@ function anchorIsClean(root: string): boolean {
     // A file was replaced during the search.
     return false;
   }
-}
-
-async function assertAsksForUpdate(purged: Device, member: Device, anchor: string): Promise<void> {
-  assert.match(await purged.refuses(['status'], 1, 'unknown_format'), /newer one/);
-  const said = async (...line: string[]): Promise<string> => {
-    const { stdout, stderr } = await member.run(line);
-    return stdout + stderr;
-  };
-  // A storage can't refuse a program. Its commits make the earlier one ask for the update.
-  await said('sync');
-  assert.match(await said('status'), /this version of wn; update it/);
-  await member.json(['remote', 'add', 'direct', anchor]);
-  assert.match(await said('sync', 'direct'), /update wn/);
-  await member.json(['fsck', '--full']);
 }

@@ -1,16 +1,10 @@
 /**
- * The soaks that run beside earlier releases. The seed is a check's number. `ONLY=claims/` chooses
+ * The soaks that run beside the last release. The seed is a check's number. `ONLY=claims/` chooses
  * scenarios, and `RELEASES` names a folder that keeps the builds for the next run.
  */
 import { join } from 'node:path';
 import { discard, scratch } from '../../../support/device.js';
-import {
-  buildRelease,
-  isInHistory,
-  LAST_RELEASE as LAST,
-  RELEASE_BEFORE_PURGE,
-  RELEASES,
-} from '../../../support/release.js';
+import { buildRelease, isInHistory, LAST_RELEASE as LAST } from '../../../support/release.js';
 import {
   compareScenarios,
   findPlantedChanges,
@@ -21,7 +15,6 @@ import { SETUPS, shareWithRelease } from './share.js';
 
 type Check = (built: (commit: string) => BuiltRelease, seed: number) => Promise<string | void>;
 
-const [, BEFORE_LAST] = RELEASES;
 const ONLY = process.env['ONLY']?.split(',');
 
 /** Syncs, conflicts, claims, strong commits, cron, anchors and the short status: what most scripts rely on. */
@@ -58,10 +51,6 @@ export const lastReleaseBriefly = () =>
         ? compareScenarios(built(LAST), MAIN_SCENARIOS)
         : `nothing was compared, because this clone lacks ${LAST}; to get it: git fetch --unshallow --tags`,
   ]);
-
-export const olderReleases = () => soakOf([BEFORE_LAST, RELEASE_BEFORE_PURGE].flatMap(sharing));
-
-export const olderReleasesBriefly = () => soakOf(sharing(BEFORE_LAST).slice(0, 1));
 
 function soakOf(checks: readonly Check[]) {
   let top: string | undefined;

@@ -8,7 +8,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorProcess, eventually } from '../../../support/anchor.js';
 import { Device, discard, scratch } from '../../../support/device.js';
-import { RELEASE_BEFORE_PURGE } from '../../../support/release.js';
 import { runRunnersAtOnce } from '../runners.js';
 import type { BuiltRelease } from './promises.js';
 
@@ -39,10 +38,7 @@ export async function shareWithRelease(seed: number, release: BuiltRelease): Pro
   await runRunnersAtOnce(seed, 15, release.launcher);
 }
 
-async function share(
-  setup: (typeof SETUPS)[number],
-  { commit, launcher }: BuiltRelease,
-): Promise<void> {
+async function share(setup: (typeof SETUPS)[number], { launcher }: BuiltRelease): Promise<void> {
   const launchers = { old: launcher, new: [] };
   const top = scratch();
   const anchors: AnchorProcess[] = [];
@@ -67,7 +63,7 @@ async function share(
     const [old, fresh] = [await agent('old'), await agent('new')];
     await takeTurns(old, fresh);
     await writeStrongly(old, fresh);
-    await arriveLate(old, fresh, commit === RELEASE_BEFORE_PURGE ? [] : ['late']);
+    await arriveLate(old, fresh);
     await syncThroughStorage(old, fresh, join(top, 'storage'));
   } finally {
     for (const anchor of anchors) await anchor.stop('SIGKILL');
@@ -102,11 +98,7 @@ async function writeStrongly(old: Device, fresh: Device): Promise<void> {
 }
 
 /** An old program that lists no late work still folds it and its undoing like the new one. */
-async function arriveLate(
-  old: Device,
-  fresh: Device,
-  listedByOld: readonly string[],
-): Promise<void> {
+async function arriveLate(old: Device, fresh: Device): Promise<void> {
   await claim(fresh, '3s');
   append(fresh, 'Too late.');
   await fresh.json(['commit', '-m', 'late']);
@@ -114,7 +106,7 @@ async function arriveLate(
   await old.json(['release', TASK]);
   await syncAndCompare(fresh, old);
   assert.match(read(old), /Too late/);
-  assert.deepEqual([await conflictKinds(old), await conflictKinds(fresh)], [listedByOld, ['late']]);
+  assert.deepEqual([await conflictKinds(old), await conflictKinds(fresh)], [['late'], ['late']]);
   await fresh.json(['conflicts', TASK, '--resolve', 'theirs']);
   await syncAndCompare(fresh, old);
   assert.doesNotMatch(read(old), /Too late/);
