@@ -42,8 +42,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'error code of a failed command is always failed.\n\n' +
     'The command doesn’t start if an uncommitted change or a conflict hides the work of an earlier ' +
     'holder. wn then releases the claim, and exits with 14. It warns of other conflicts in code or ' +
-    'settings. With --ticket, wn can miss conflicts at a Git host or bucket, and sees none at an ' +
-    'anchor of an earlier version.\n\n' +
+    'settings. With --ticket, wn can miss conflicts at a Git host or bucket.\n\n' +
     'When the command ends, wn sends its commits and then releases the claim. If they can’t be ' +
     'sent, the claim stays until it expires, and wn exits with 13 even if the command succeeded. ' +
     'Uncommitted changes aren’t sent, and wn names them. If the command leaves one at or below the ' +

@@ -3,11 +3,10 @@ import { purge, type PurgePreview, type PurgeResult } from '../app/purge/purge.j
 import { authorText } from '../app/results/authorship.js';
 import { purgeStatus, type PurgeStatus } from '../app/purge/status.js';
 import { tagsText } from '../app/purge/tags.js';
-import { outdatedText } from '../app/remotes/formatReaders.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { forceFormatFlag, timeoutFlag } from '../cli/options/groupFlags.js';
+import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { confirm } from '../cli/prompt.js';
 import { WnError } from '../core/errors.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
@@ -37,9 +36,8 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     'that have them, but no longer sync.\n\n' +
     'A job’s file takes the job’s steps, output, module and inputs with it. A job that is running ' +
     'is cancelled first.\n\n' +
-    'You need the right purge, and a majority of the consensus group. After the first purge, ' +
-    'earlier versions of wn can’t use the workspace. Backups, bundles and revoked devices keep ' +
-    'what they have.';
+    'You need the right purge, and a majority of the consensus group. Backups, bundles and ' +
+    'revoked devices keep what they have.';
   static override readonly args = {
     path: Args.string({ multiple: true, description: 'The files or folders, also deleted ones.' }),
   };
@@ -56,7 +54,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     status: Flags.boolean({ description: 'Show which devices and remotes have erased.' }),
     yes: Flags.boolean({ description: 'Don’t ask.' }),
     force: Flags.boolean({
-      description: `${forceFormatFlag.description} With --keep, also commit a new secret in a file that you name.`,
+      description: 'With --keep, also commit a new secret in a file that you name.',
     }),
     timeout: timeoutFlag,
   };
@@ -69,7 +67,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{purges: [{id, time, by, member?, worknodes, messages, uncheckedOn?}], devices: [{name, member?, erased, ignoredFiles?, revoked, note?}], remotes: [{name, erased, ignoredFiles?, note?}], here?: {ignoredFiles, note}, runners?, left, note?}; without --status also {paths, commits, outdated?, tags, ignored, kept, copies: {files, messages}}';
+    '{purges: [{id, time, by, member?, worknodes, messages, uncheckedOn?}], devices: [{name, member?, erased, ignoredFiles?, revoked, note?}], remotes: [{name, erased, ignoredFiles?, note?}], here?: {ignoredFiles, note}, runners?, left, note?}; without --status also {paths, commits, tags, ignored, kept, copies: {files, messages}}';
 
   protected async execute(): Promise<Outcome<PurgeResult | PurgeStatus>> {
     const { path: paths = [] } = this.args;
@@ -107,7 +105,6 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       ...firstOf(preview.paths).map((path) => `  ${path}`),
       ...(preview.paths.length === 0 && preview.commits > 1 ? [QUOTES_LINE] : []),
       ...(this.flags.keep ? ['The present content goes on as new files.'] : []),
-      ...(preview.outdated ? [outdatedText(preview.outdated)] : []),
       ...(this.flags.ignore ? [IGNORED_FILES_STAY] : []),
       ...(this.flags.ignore ? [] : ignoredLines(preview.ignored, this.flags.keep)),
       ...tagLines(preview.tags, this.flags.keep),
@@ -180,7 +177,6 @@ function renderPurged(result: PurgeResult, out: TextOutput): void {
   out.line`erased ${describe(result)}; if that was a password or a key, change it`;
   if (kept.length > 0) out.line`kept as new: ${firstOf(kept).join(', ')}`;
   const mark = out.style.yellow('!');
-  if (result.outdated !== undefined) out.line`${mark} ${outdatedText(result.outdated)}`;
   for (const line of tagLines(result.tags, kept.length > 0)) out.prose`${mark} ${line}`;
   if (copies.files.length > 0)
     out.line`${mark} some of the content is also in ${firstOf(copies.files).join(', ')}; remove it there, then: ${wn('purge', [asTyped('PATH')], { keep: true })}`;

@@ -33,7 +33,7 @@ import {
   rethrowIfBug,
 } from '../core/errors.js';
 import { wn } from '../core/hints/commandLine.js';
-import { printText, say } from '../core/phrase.js';
+import { say } from '../core/phrase.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
@@ -45,12 +45,6 @@ type TagCommandResult = TagListing | ForgetResult | (MovedTag & Partial<Rollout>
 type Waiter = (wait: ServerWait) => Promise<WaitResult>;
 
 const CHANGING = ['force', 'delete', 'message', 'expect'];
-
-/** An older anchor gives no reason, only its hint. */
-function isForOpenConflicts(error: WnError, { name }: TagOrder): boolean {
-  const bare = printText(wn('tag', [name, '@']));
-  return hasReason(error, 'open_conflicts') || error.hint?.endsWith(bare) === true;
-}
 
 export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
   static override readonly summary = 'Name a state of the files, or list such names';
@@ -243,7 +237,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
         await warnEvenIfQuiet(this.context, shippedText(order.name, moved.shipped));
       return this.afterMove(moved, (wait) => access.waitForServers(wait));
     }).catch((error: unknown) => {
-      if (hasCode(error, 'conflict') && isForOpenConflicts(error, order)) {
+      if (hasCode(error, 'conflict') && hasReason(error, 'open_conflicts')) {
         // The anchor doesn't know the job's flags.
         const next = openConflictsHint(commandForCommittedFiles(order));
         throw withHint(error, safeAndNext('nothing was tagged', next));

@@ -67,7 +67,6 @@ export class CheckpointStore {
     await this.storage.replace(path, utf8(`${text}\n`), false);
   }
 
-  /** Earlier versions find no `have` in this, and so ignore the checkpoint. */
   private async encodeOnBase(vector: HeadsVector): Promise<object> {
     const { base, difference } = await checkpointBasesOf(this.storage).express(vector);
     const gone = [...difference.values()].filter(({ heads }) => heads.length === 0).map(logKey);
@@ -96,16 +95,6 @@ export function checkpointsOfRemote(storage: CheckpointStorage, name: string): C
 /** Returns the device that last answered at a remote, or null. */
 export function lastDeviceAtRemote(storage: ReadableStorage, name: string): DeviceId | null {
   return readStored(storage, remoteStatePath(name, 'checkpoint'))?.device ?? null;
-}
-
-/** The version of the protocol in the last session with a remote, or null. */
-export function lastVersionAtRemote(storage: ReadableStorage, name: string): number | null {
-  return readStored(storage, remoteStatePath(name, 'checkpoint'))?.version ?? null;
-}
-
-/** The version of the protocol in the last session that this device has begun, or null. */
-export function lastVersionOfCaller(storage: ReadableStorage, device: DeviceId): number | null {
-  return readStored(storage, peerCheckpointPath(device))?.version ?? null;
 }
 
 interface StoredCheckpoint {

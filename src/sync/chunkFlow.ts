@@ -46,12 +46,7 @@ export class ChunkFlow {
   }
 
   /** The next frame to send, or null. Calls `nextBlob` only if there is room. */
-  next(nextBlob: () => Uint8Array | null, peerConfirms: boolean): Uint8Array | null {
-    if (!peerConfirms) {
-      const blob = nextBlob();
-      this.sent += blob?.byteLength ?? 0;
-      return blob;
-    }
+  next(nextBlob: () => Uint8Array | null): Uint8Array | null {
     if (this.sent - this.confirmed >= this.windowBytes) return null;
     const isBegun = this.unsent !== null;
     const rest = this.unsent ?? nextBlob();

@@ -4,12 +4,7 @@
  * The session's credit limits the queues.
  */
 import { assert, errorText, WnError } from '../core/errors.js';
-import {
-  SYNC_ADMISSION_MS,
-  SYNC_CLOSE_MS,
-  SYNC_IDLE_MS,
-  SYNC_UNKNOWN_FRAMES_MAX,
-} from '../core/limits.js';
+import { SYNC_ADMISSION_MS, SYNC_CLOSE_MS, SYNC_IDLE_MS } from '../core/limits.js';
 import type { SecureChannel } from '../core/ports.js';
 import { waitAtMost } from '../core/retry.js';
 import type { SyncEffect, SyncEvent, SyncOutcome } from './session/effects.js';
@@ -34,8 +29,6 @@ const TICK_MS = 1_000;
 /** The idle time-out of a session that is no longer needed. */
 const SPARE_IDLE_MS = 5 * TICK_MS;
 const STALL_TICKS = 2;
-/** Earlier versions take a sign of life for an unknown message, and allow only so many of those. */
-const SIGNS_FOR_EARLIER_VERSIONS_MAX = SYNC_UNKNOWN_FRAMES_MAX / 2;
 /** Answers take no credit. A peer that keeps asking, and never reads, may leave only so much unsent. */
 const UNSENT_ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 const BYTES_PER_QUEUED_FRAME = 512;
@@ -88,7 +81,6 @@ class Drive {
   private silentTicks = 0;
   /** True if the session got a frame after it last sent one. */
   private hasUnanswered = false;
-  private signsOfLife = 0;
   private isTicking = false;
   private cancelTick: () => void = () => undefined;
   private lastSentMs: number;
@@ -303,7 +295,7 @@ class Drive {
     if (peer === null || peer.isUnproven) return;
     const { device, mode } = peer.hello;
     const follows = mode === 'follow';
-    await this.sendReports(this.options.reports?.begin({ device, version: peer.version, follows }));
+    await this.sendReports(this.options.reports?.begin({ device, follows }));
   }
 
   private async takeReports(frame: Uint8Array): Promise<void> {
@@ -363,14 +355,14 @@ class Drive {
    */
   private next(): Uint8Array | undefined {
     const { session, flow } = this;
-    const { out, following, isPaced } = session;
+    const { out, following } = session;
     if (this.outbox.length === 0 && !following && out.more) this.feed({ on: 'news' });
     if (this.outbox.length > 0 || this.outcome !== null || this.closed) return this.outbox.shift();
     const passedOn = this.options.reports?.nextFrame();
     if (passedOn !== undefined) return passedOn;
-    if (isPaced && flow.owesConfirmation) return flow.confirmation();
+    if (flow.owesConfirmation) return flow.confirmation();
     const nextChunk = (): Uint8Array | null => session.nextChunk();
-    return this.orFault(() => flow.next(nextChunk, isPaced)) ?? this.outbox.shift();
+    return this.orFault(() => flow.next(nextChunk)) ?? this.outbox.shift();
   }
 
   /** Sends the queued frames one at a time and closes the channel after the last one. */
@@ -487,7 +479,6 @@ class Drive {
     else if (++this.silentTicks === STALL_TICKS + 1) this.options.onStall?.();
     this.seenActivity = activity;
     if (!isBusy || this.sending || this.options.isStalled?.() === true) return;
-    if (!this.session.isPaced && ++this.signsOfLife > SIGNS_FOR_EARLIER_VERSIONS_MAX) return;
     this.perform({ do: 'send', frame: this.flow.confirmation() });
   }
 
@@ -534,7 +525,7 @@ class Drive {
     assert(outcome !== null, 'the channel was closed before the session had an outcome');
     const counts = { bytes, frames, ms, forks, downloads, uploads };
     const peerFiles = this.options.reports?.peerFiles;
-    const ofPeer = { version: this.session.version, ...(peerFiles && { peerFiles }) };
+    const ofPeer = peerFiles && { peerFiles };
     this.hangUp(() =>
       this.resolve({ ...outcome, ...counts, ...ofPeer, ok: outcome.error === null }),
     );

@@ -2,11 +2,9 @@
  * Greetings outside of a sync session. Both sides greet and are admitted as in a session, in one
  * round trip. The dialler sends nothing else to a device that it hasn't admitted.
  */
-import { WnError, safeAndNext, hasCode } from '../core/errors.js';
-import { wn } from '../core/hints/commandLine.js';
+import { WnError, hasCode } from '../core/errors.js';
 import type { DeviceId, WorkspaceId } from '../core/model/ids.js';
 import { SYNC_UNPROVEN_FRAME_BYTES } from '../core/limits.js';
-import { say } from '../core/phrase.js';
 import type { Rng, SecureChannel, Clock } from '../core/ports.js';
 import type { SyncClockAndRng } from './driver.js';
 import {
@@ -25,7 +23,7 @@ import {
   type GreetingConfig,
   type GreetingStore,
 } from './session/hello.js';
-import { connectionLostError, refusalError, refusedByPeerError } from './session/refusal.js';
+import { connectionLostError, refusedGreetingError } from './session/refusal.js';
 import { overrideChannel } from '../core/channels.js';
 import { encodeCanonical } from '../core/encoding/canonical.js';
 
@@ -50,14 +48,13 @@ export async function greetForPurpose(
     timeoutMs,
     expected = null,
   }: { readonly timeoutMs: number; readonly expected?: DeviceId | null },
-): Promise<AdmittedChannel & { readonly protocol: number }> {
+): Promise<AdmittedChannel> {
   const config = greetingConfig(store, channel, rng, expected);
   try {
     const hello = encodeMessage(makeHello(config, purpose));
     const answer = await sendAndRead(channel, [hello], clock, timeoutMs);
-    const { device, versions } = admittedAnswer(answer.frame, config, purpose);
-    const protocol = Math.max(...versions);
-    return { channel: channelWithReplay(channel, [], answer.rest), device, protocol };
+    const { device } = admittedAnswer(answer.frame, config, purpose);
+    return { channel: channelWithReplay(channel, [], answer.rest), device };
   } catch (error) {
     if (hasCode(error, 'invalid')) await sendErrorAndClose(channel, error);
     else await channel.close();
@@ -128,16 +125,7 @@ function admittedAnswer(
   config: GreetingConfig<GreetingStore>,
   purpose: HelloMessage['mode'],
 ): HelloMessage {
-  const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
-  // Older versions answer this if they don't know the purpose.
-  if (message?.type === 'error' && message.code === 'protocol') {
-    const hint = safeAndNext(
-      'nothing was changed',
-      say`update wn on the other side (see ${wn('help', ['update'])})`,
-    );
-    throw refusalError('version', 'wn on the other side is too old for this', hint);
-  }
-  const hello = asHello(message);
+  const hello = asHello(decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES));
   admitAndPickVersion(config, hello);
   if (hello.mode !== purpose)
     throw new WnError('invalid', 'an answer that doesn’t match the question');
@@ -213,6 +201,6 @@ export async function discoverWorkspace(
 
 function asHello(message: SyncMessage | null): HelloMessage {
   if (message?.type === 'hello') return message;
-  if (message?.type === 'error') throw refusedByPeerError(message.code, message.text);
+  if (message?.type === 'error') throw refusedGreetingError(message);
   throw new WnError('invalid', 'a message before the greeting');
 }

@@ -59,7 +59,6 @@ import type { KnownDamage } from '../repo/damage/record.js';
 
 /** About 9 MB. */
 const CHUNKS_PER_STEP = 64;
-const DECLINED_FILES_NAMED_MAX = 5;
 
 export class ReplicaStore implements SyncStore, BundleSource {
   private chunksReceived = 0;
@@ -195,10 +194,7 @@ export class ReplicaStore implements SyncStore, BundleSource {
   }
 
   declinedBlobs(): ReturnType<NonNullable<SyncStore['declinedBlobs']>> {
-    const { declined } = chunkPlanOf(this.replica) ?? {};
-    if (declined === undefined) return null;
-    const nodes = declined.nodes.slice(0, DECLINED_FILES_NAMED_MAX);
-    return { ...declined, paths: nodes.flatMap((node) => this.replica.view.pathOf(node) ?? []) };
+    return chunkPlanOf(this.replica)?.declined ?? null;
   }
 
   pendingCommits(): number {

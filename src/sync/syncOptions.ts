@@ -88,8 +88,6 @@ export interface FollowHooks {
  */
 export interface SyncReport extends SyncOutcome {
   readonly ok: boolean;
-  /** The version of the protocol, if the greetings were exchanged. */
-  readonly version?: number | undefined;
   /** Size of all frames in both directions. */
   readonly bytes: number;
   readonly frames: number;

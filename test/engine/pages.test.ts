@@ -1,16 +1,10 @@
 /** How the large files of a module are stored and passed on. */
 import assert from 'node:assert/strict';
-import { PassThrough } from 'node:stream';
 import { encodeCanonical } from '../../src/core/encoding/canonical.js';
 import { packInputs, seekableBytes, unpackInputs } from '../../src/jobs/client/attachments.js';
-import type { Engine } from '../../src/jobs/engine/engine.js';
 import { bytesOf } from '../../src/jobs/engine/fileContent.js';
 import { contentOfPages, PageWriter, storeFiles } from '../../src/jobs/engine/module/pages.js';
-import { MessageStream } from '../../src/jobs/engine/remote/messages.js';
-import { serveEngine } from '../../src/jobs/engine/remote/serveEngine.js';
 import { createScratch } from '../../src/jobs/node/scratchFile.js';
-import { nodeClock } from '../../src/node/clock.js';
-import { FramedChannel } from '../../src/node/net/framing.js';
 import { Seeded } from '../sim/random.js';
 
 describe('the files of a module', () => {
@@ -62,33 +56,5 @@ describe('the files of a module', () => {
     );
     assert.deepEqual(new Map(found), files);
     assert.throws(() => unpackInputs(seekableBytes(packed.subarray(0, -1))), /can’t be read/);
-  });
-
-  it('travel in Base64 to and from a worker of an earlier version', async () => {
-    const echo: Engine = {
-      start: async ({ program }) => ({
-        first: {
-          state: 'done',
-          result: null,
-          files: [{ path: 'b', data: program.files['a']!, isEdit: false }],
-        },
-        next: () => assert.fail(),
-        close: async () => undefined,
-      }),
-      close: async () => undefined,
-    };
-    const [up, down] = [new PassThrough(), new PassThrough()];
-    const [worker, engine] = [[down, up] as const, [up, down] as const].map(
-      ([readable, writable]) => new FramedChannel({ readable, writable }, { peer: null }),
-    );
-    const served = serveEngine(engine!, echo, { clock: nodeClock, createScratch });
-    const messages = new MessageStream<object, { turn?: { written: unknown } }>(worker!);
-    await messages.send({ id: 1, start: { program: { entry: 'a.wasm', files: { a: 'AQID' } } } });
-    for await (const [{ turn }] of messages.received(createScratch)) {
-      if (turn === undefined) continue;
-      assert.deepEqual(turn.written, [{ path: 'b', data: 'AQID', isEdit: false }]);
-      await worker!.close();
-    }
-    await served;
   });
 });

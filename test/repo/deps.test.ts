@@ -5,8 +5,6 @@ import { parseRights } from '../../src/caps/acts.js';
 import { commitsBeyond, frontierNow } from '../../src/repo/history/frontier.js';
 import { EARLY_COMMITS } from '../../src/repo/index/deps.js';
 import { segmentPath } from '../../src/repo/log/segment.js';
-import { repositoryFormat } from '../../src/repo/config/configFiles.js';
-import { checkPeerReadsFormat, type GreetingStore } from '../../src/sync/session/hello.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
@@ -102,18 +100,6 @@ describe('deps in format 4', () => {
     assert.equal(view.entry('old'), null);
     assert.deepEqual(listConflicts(first.replica), []);
     assert(commitsAt(first).every((ref) => history.record(ref)?.state === 'live'));
-  });
-
-  it('never reach a peer that speaks version 7 of the protocol', async () => {
-    const { first } = await upgradedWorld();
-    const store = {
-      strong: { format: () => repositoryFormat(first.ports.storage) },
-    } as GreetingStore;
-    assert.throws(
-      () => checkPeerReadsFormat(store, 7),
-      /upgraded to format 4, which needs a newer wn/,
-    );
-    checkPeerReadsFormat(store, 8);
   });
 
   it('are what the doctor advises to an administrator, once each commit names many', async () => {

@@ -17,7 +17,7 @@ function transfer(bytesPerMs: number, roundTripMs: number, forMs: number, lossEv
   const [sender, receiver] = [new ChunkFlow(clock), new ChunkFlow(clock)];
   let [freeAtMs, queuedMs, arrivalMs, frames] = [0, 0, 0, 0];
   const send = (): void => {
-    const frame = sender.next(() => BLOB, true);
+    const frame = sender.next(() => BLOB);
     if (frame === null) return;
     freeAtMs = Math.max(freeAtMs, clock.monotonicMs()) + frame.byteLength / bytesPerMs;
     const waitMs = freeAtMs - clock.monotonicMs();
@@ -80,10 +80,5 @@ describe('chunks that another session brings', () => {
     assert.equal((await exchange(other, anchor, 'push')).near.peerAwaitsChunks, undefined);
     clock.advance(RESERVATION_MS);
     assert.equal((await exchange(holder, anchor, 'push')).far.blobsReceived, 1);
-  });
-
-  it('are fetched from an earlier version, which wouldn’t come back', async () => {
-    const { holder, anchor } = setUp();
-    assert.equal((await exchange(holder, anchor, 'push', { versions: [6] })).far.blobsReceived, 1);
   });
 });

@@ -95,23 +95,21 @@ describe('the clock of a session', () => {
   });
 
   it('counts neither a store’s long work, nor time in which the process didn’t listen', async () => {
-    for (const version of [6, 7]) {
-      const [a, b] = pair();
-      a.commit();
-      const clock = new TestClock();
-      const ingest = b.ingest.bind(b);
-      b.ingest = async (runs) => {
-        clock.stall(10 * SYNC_IDLE_MS);
-        for (let seconds = 0; seconds < 200; seconds++) {
-          await settle(1);
-          clock.advance(1_000);
-        }
-        return ingest(runs);
-      };
-      const ports = { clock, rng: seededRng(9) };
-      const { near, far } = await syncStores(a, b, 'sync', ports, { versions: [version] });
-      assert.deepEqual([near.error, far.error, clock.pending], [null, null, 0]);
-    }
+    const [a, b] = pair();
+    a.commit();
+    const clock = new TestClock();
+    const ingest = b.ingest.bind(b);
+    b.ingest = async (runs) => {
+      clock.stall(10 * SYNC_IDLE_MS);
+      for (let seconds = 0; seconds < 200; seconds++) {
+        await settle(1);
+        clock.advance(1_000);
+      }
+      return ingest(runs);
+    };
+    const ports = { clock, rng: seededRng(9) };
+    const { near, far } = await syncStores(a, b, 'sync', ports);
+    assert.deepEqual([near.error, far.error, clock.pending], [null, null, 0]);
   });
 
   it('obeys other limits if given', async () => {

@@ -74,7 +74,7 @@ describe('a channel for another purpose', () => {
 
   it('is granted once the other side has followed the hint to update', async () => {
     await far.send(encodeMessage({ type: 'error', code: 'protocol', text: 'an unknown mode' }));
-    await assert.rejects(called(), { hint: /update wn on the other side/ });
+    await assert.rejects(called(), { hint: /update wn there/ });
     [near, far] = inMemoryChannelPair();
     const [here] = await Promise.all([called(), answered()]);
     assert.equal(here.device, answerer.device);

@@ -38,7 +38,6 @@ const config = {
   store: nothing,
   receiving: true,
   wantsBlobs: true,
-  creditMax: SYNC_CREDIT_BYTES,
 } as const;
 
 describe('the receiving half', () => {
@@ -69,7 +68,7 @@ describe('the receiving half', () => {
   it('grants more, once, with the first chunks that it asks for', () => {
     let wanted = [hashOf(1)];
     const store = { ...nothing, blobsWanted: () => wanted };
-    const incoming = new IncomingStream({ ...config, store, creditMax: SYNC_CHUNK_CREDIT_BYTES });
+    const incoming = new IncomingStream({ ...config, store });
     const digest = digestWithGreetings([], INITIAL_DIGEST);
     incoming.takeEnd({ type: 'end', commits: 0, satisfied: true, digest }, []);
     const more = SYNC_CHUNK_CREDIT_BYTES - SYNC_CREDIT_BYTES;
@@ -92,7 +91,7 @@ describe('the receiving half', () => {
 
   it('grants more for commits only to fill a new copy with large ones', () => {
     const creditAfter = (fillsNewCopy: boolean, commitBytes: number): number => {
-      const incoming = new IncomingStream({ ...config, creditMax: SYNC_CHUNK_CREDIT_BYTES });
+      const incoming = new IncomingStream(config);
       incoming.fillsNewCopy = fillsNewCopy;
       let credit = SYNC_CREDIT_BYTES;
       for (let bytes = 0; bytes < 2 * SYNC_CREDIT_BYTES; bytes += commitBytes) {

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { runSync, type SyncReport } from '../../src/sync/driver.js';
 import { CommitSources } from '../../src/sync/session/commitSources.js';
-import { encodeMessage, peekMessageType, SYNC_VERSIONS } from '../../src/sync/session/frames.js';
+import { encodeMessage, peekMessageType } from '../../src/sync/session/frames.js';
 import { fetchFrames } from '../../src/sync/session/offers.js';
 import { countCommitsInRuns } from '../../src/sync/session/pack.js';
-import { linked, said, seededRng, settle, TestClock } from './channels.js';
+import { linked, seededRng, settle, TestClock } from './channels.js';
 import type { Link, LinkOptions } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
@@ -57,7 +57,7 @@ class Mesh {
       .length;
   }
 
-  link(from: number, to: number, options: LinkOptions = {}, versions = SYNC_VERSIONS): Link {
+  link(from: number, to: number, options: LinkOptions = {}): Link {
     const link = linked(options);
     this.links.push(link);
     for (const [at, mode] of [
@@ -69,7 +69,6 @@ class Mesh {
       const ports = { clock: this.clock, rng: seededRng(this.links.length) };
       void runSync(store, mode === 'follow' ? link.near : link.far, ports, {
         mode,
-        versions,
         live: {
           listen: (listener) => (listeners.add(listener), () => void listeners.delete(listener)),
           settled: (_, holds) => (this.peerHolds.push(holds), this.announce(store)),
@@ -288,18 +287,4 @@ describe('offers', () => {
       assert.deepEqual(mesh.counts, [1, 1, 1, 1, 1]);
     });
   }
-
-  it('aren’t sent to an earlier version', async () => {
-    const mesh = new Mesh(3);
-    mesh.link(0, 1);
-    const { passed } = mesh.link(
-      2,
-      1,
-      {},
-      SYNC_VERSIONS.filter((version) => version < 8),
-    );
-    await mesh.save(0);
-    assert.deepEqual(mesh.counts, [1, 1, 1]);
-    assert.ok(!said(passed, 'far').some((type) => /announce|offer|fetch/.test(type)));
-  });
 });

@@ -148,12 +148,6 @@ describe('admission', () => {
 });
 
 describe('versions', () => {
-  it('show that a peer without protocol 7 runs wn 0.1.0', async () => {
-    const [a, b] = trio();
-    assert.equal((await exchange(a, b, 'sync', { versions: [5, 6] })).far.peerProgram, '0.1.0');
-    assert.equal((await exchange(a, b, 'sync', { versions: [6, 7] })).far.peerProgram, undefined);
-  });
-
   it('both sides speak the newest that both know', async () => {
     const [a, b] = trio();
     edit(a, 1);
@@ -170,10 +164,18 @@ describe('versions', () => {
     assert.equal(refusalTo(b, helloOf(a, { versions: [] })).message.code, 'version');
   });
 
+  it('a caller below the oldest one is told to update, and this side notes which side is old', () => {
+    const [a, b] = trio();
+    const { message, error } = refusalTo(b, helloOf(a, { versions: [1, 2, 3, 4, 5, 6, 7, 8] }));
+    assert.equal(message.code, 'version');
+    assert.match(message.text, /^your wn is too old, .* your data is safe$/);
+    assert.match(error.message, /^the other side runs a wn that is too old/);
+  });
+
   it('a peer that spoke a newer one before is not led back to an older one', async () => {
     const [a, b] = trio();
     edit(a, 1);
-    await exchange(a, b, 'sync', { versions: [1, 2] });
+    await exchange(a, b, 'sync', { versions: [9, 10] });
     a.commit();
     const session = new SyncSession({
       store: b,
@@ -183,13 +185,13 @@ describe('versions', () => {
       likely: null,
       helloSent: null,
       nonce: new Uint8Array(16),
-      versions: [1, 2],
+      versions: [9, 10],
       wantsBlobs: true,
       mayFollow: false,
     });
-    const last = session.handle({ on: 'frame', frame: helloOf(a, { versions: [1] }) }).at(-1);
+    const last = session.handle({ on: 'frame', frame: helloOf(a, { versions: [9] }) }).at(-1);
     assert.ok(last?.do === 'end');
-    assert.match(last.outcome.error?.message ?? '', /used 2 before/);
+    assert.match(last.outcome.error?.message ?? '', /used 10 before/);
   });
 
   it('a program that itself went back to an older version may still sync', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { SYNC_CREDIT_BYTES } from '../../src/core/limits.js';
+import { SYNC_CHUNK_CREDIT_BYTES, SYNC_CREDIT_BYTES } from '../../src/core/limits.js';
 import { OutgoingStream } from '../../src/sync/session/outgoing.js';
 import type { PackedFrame } from '../../src/sync/session/pack.js';
 
@@ -16,20 +16,21 @@ describe('the sending half', () => {
     assert.equal(out.frames().length, 2);
     assert.equal(out.drained, false);
     assert.equal(out.frames().length, 0);
-    out.grant(1, SYNC_CREDIT_BYTES);
+    out.grant(1);
     assert.equal(out.frames().length, 1);
     assert.ok(out.drained);
     assert.equal(out.commits, 3);
   });
 
-  it('takes back no more credit than it used', () => {
+  it('takes no more credit than the limit', () => {
     const out = new OutgoingStream();
-    assert.throws(() => out.grant(1, SYNC_CREDIT_BYTES), /beyond what was sent/);
+    out.grant(SYNC_CHUNK_CREDIT_BYTES - SYNC_CREDIT_BYTES);
+    assert.throws(() => out.grant(1), /beyond what was sent/);
     out.add([frameOf(7)]);
     out.frames();
-    assert.throws(() => out.grant(8, SYNC_CREDIT_BYTES), /beyond what was sent/);
-    assert.throws(() => out.grant(0, SYNC_CREDIT_BYTES), /beyond what was sent/);
-    out.grant(7, SYNC_CREDIT_BYTES);
+    assert.throws(() => out.grant(8), /beyond what was sent/);
+    assert.throws(() => out.grant(0), /beyond what was sent/);
+    out.grant(7);
   });
 
   it('reads its sources one after the other, and lets go of those it does not finish', () => {

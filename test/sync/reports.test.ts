@@ -36,9 +36,9 @@ function copy({ files = new Map(), strangers = new Set(), isBare = true } = {}) 
   const take = ({ bytes }, { from = 'relay', ageMs = 0 } = {}) =>
     store.take({ bytes, ageMs, from: keyOf(from), isFromCaller: false });
   const serials = async () => (await store.all()).map(({ report }) => report.serial);
-  const session = async (wanted, { follows = false, version = 9, own = undefined } = {}) => {
+  const session = async (wanted, { follows = false, own = undefined } = {}) => {
     const exchange = new ReportExchange({ store, clock, isDialler: true, wanted, own } as never);
-    const first = await exchange.begin({ device: keyOf('relay'), version, follows });
+    const first = await exchange.begin({ device: keyOf('relay'), follows });
     return Object.assign(exchange, { first });
   };
   return { store, take, serials, session, time, touched, files };
@@ -221,21 +221,5 @@ describe('a session', () => {
     session.retryStrangers();
     await receive(reportOf('web', 2, {}, { signer: 'relay' }), reportOf('web', 3));
     assert.deepEqual(await anchor.serials(), [1]);
-  });
-
-  it('sends an earlier version no report, and only a few FILES until it answers', async () => {
-    let total = 0;
-    const files = () => ({ unwritten: [], total: ++total, failure: null });
-    const own = async () => ({ report: reportOf('web', total), files: files() });
-    const session = await copy().session(null, { follows: true, version: 8, own });
-    const sent = [...session.first];
-    for (let n = 0; n < 20; n++)
-      sent.push(...(await session.ownNews()), ...(await session.heartbeat()));
-    assert.deepEqual(
-      messagesIn(sent).map(({ type }) => type),
-      Array(8).fill('files'),
-    );
-    await session.take({ type: 'files', unwritten: [], total: 0, failure: null }, String);
-    assert.equal((await session.ownNews()).length, 1);
   });
 });

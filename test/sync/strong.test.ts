@@ -152,16 +152,6 @@ describe('the strong log beside an exchange', () => {
     }
   });
 
-  it('is kept from a peer that knows of no recoveries', async () => {
-    const [a, b] = pair();
-    const [ours, theirs] = [new Log(7), new Log(0)];
-    ours.recovered = [{ index: 5, group: 'ab'.repeat(32), chosen: false }];
-    a.strong = ours;
-    b.strong = theirs;
-    const { near, far } = await exchange(a, b, 'sync', { versions: [1, 2] });
-    assert.deepEqual([near.error, far.error, theirs.held], [null, null, 0]);
-  });
-
   it('travels in pieces where an entry is longer than a frame', async () => {
     const [a, b] = pair();
     const ours = new Log(3);

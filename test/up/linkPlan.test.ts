@@ -1,6 +1,6 @@
 /** Whom `wn up` links to: the group stays connected, with few links and at a flat idle cost. */
 import assert from 'node:assert/strict';
-import { CHOSEN_LINKS_MAX, FULLY_LINKED_MAX } from '../../src/app/up/mesh/rings.js';
+import { FULLY_LINKED_MAX } from '../../src/app/up/mesh/rings.js';
 import { Seeded } from '../sim/random.js';
 import { rounds, SEED } from '../support/seed.js';
 import { MeshModel, type ModelDevice } from './meshModel.js';
@@ -44,13 +44,6 @@ describe('the links of wn up', () => {
       assert.equal(Math.max(...degrees(mesh).slice(1)), 3);
     });
   }
-
-  it('are bounded among devices of an earlier version', async () => {
-    const mesh = new MeshModel(new Seeded(SEED));
-    const devices = [...mesh.add(60, { ...OFFICE, isEarlier: true }), ...mesh.add(1, OFFICE)];
-    await startOneByOne(mesh, devices);
-    assert.equal(devices.at(-1)!.links.size, CHOSEN_LINKS_MAX);
-  });
 
   it('find the one device in the DHT among 300 absent members', async () => {
     const mesh = new MeshModel(new Seeded(SEED));

@@ -92,8 +92,6 @@ export interface AddAnchorOptions {
   /** An address, the name of a remote, or `.` for this repository. */
   readonly url: string;
   readonly keepFounder: boolean;
-  /** Go on even if an anchor can't read the format that a move needs. */
-  readonly force?: boolean;
   /** Other addresses of the same storage. */
   readonly also?: readonly string[] | undefined;
   /** The timeout for each step of adding the anchor. */
@@ -106,7 +104,7 @@ export interface AddAnchorOptions {
  */
 export async function addAnchor(
   group: ConsensusClient,
-  { url, keepFounder, also = [], timeoutMs, force = false }: AddAnchorOptions,
+  { url, keepFounder, also = [], timeoutMs }: AddAnchorOptions,
 ): Promise<AddAnchorResult> {
   const { repository } = group;
   const seconds = also.map((typed) =>
@@ -122,13 +120,13 @@ export async function addAnchor(
   // `HOST:5000` is more likely an anchor's address without its key than a folder.
   if (ssh !== null && !/^\d+,?$/.test(ssh.path)) {
     if (keepFounder) throw decidesAloneError('a copy that ssh reaches');
-    const { device, remote, notes } = await letSshCopyDecide(group, given, { timeoutMs, force });
+    const { device, remote, notes } = await letSshCopyDecide(group, given, timeoutMs);
     const end = endOfVote(repository, device);
     return { ...decidingAlone(device, remote), ssh: true, ...end, ...nonEmpty({ notes }) };
   }
   if (storage !== null) {
     if (keepFounder) throw decidesAloneError('a storage');
-    const notes = await letStorageDecide(group, given, storage, { timeoutMs, force });
+    const notes = await letStorageDecide(group, given, storage, timeoutMs);
     for (const second of seconds) notes.push(await declareSecondAddress(group, second, timeoutMs));
     return { ...decidingAlone(STORAGE_DEVICE, given), storage: true, ...nonEmpty({ notes }) };
   }

@@ -35,7 +35,6 @@ import {
   storageAddressOf,
 } from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes, type ExchangeOptions } from '../remotes/exchangeAll.js';
-import { checkAnchorsCanFollow, outdatedText } from '../remotes/formatReaders.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { slotSealingInputs } from '../remotes/overStorage.js';
 import { putRemote } from '../remotes/remotes.js';
@@ -49,12 +48,6 @@ import { adminOf, ownSeat } from './votingRight.js';
 import { throwOrWarn } from '../remotes/shortfalls.js';
 import type { ExchangeNeed } from '../remotes/exchangeVerdict.js';
 
-export interface MoveOptions {
-  readonly timeoutMs: number;
-  /** Go on even if an anchor can't read the format with moves. */
-  readonly force: boolean;
-}
-
 /**
  * Throws `usage` for a storage that can't decide, `denied`, `conflict` or `unreachable`. After a
  * failure, a second call continues where the first one stopped. A `remote` that isn't configured is
@@ -64,7 +57,7 @@ export async function letStorageDecide(
   group: ConsensusClient,
   remote: Remote,
   storage: StorageAddress,
-  { timeoutMs, force }: MoveOptions,
+  timeoutMs: number,
 ): Promise<UserText[]> {
   const { context, repository } = group;
   const { replica } = repository;
@@ -76,7 +69,7 @@ export async function letStorageDecide(
   const [present, former] = [decidingRemoteOf(repository), await placesInUse(group)];
   const isSame = present !== null && leadsToStorage(present.url, storage);
   if (present === null) await checkNoOtherRepositoryVotes(group);
-  const notes: UserText[] = await checkAllReadMoves(group, force);
+  const notes: UserText[] = [];
   const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
   await exchangeWithDecider(group, remote, 'sync', 'bestEffort');
   if (!isSame || !(await group.route.storage.takesThisClock(timeoutMs))) {
@@ -97,15 +90,6 @@ export async function letStorageDecide(
   await sendMove(group, remote);
   await currentRemotes(replica);
   return notes;
-}
-
-/** Returns a note on the devices that can't follow. Throws as `checkAnchorsCanFollow`. */
-export async function checkAllReadMoves(
-  { context, repository }: ConsensusClient,
-  force: boolean,
-): Promise<UserText[]> {
-  const { outdated } = await checkAnchorsCanFollow(context, repository, FORMAT_WITH_MOVES, force);
-  return outdated === undefined ? [] : [outdatedText(outdated)];
 }
 
 /** The last step of a move. It is decided here already, whatever fails now. */

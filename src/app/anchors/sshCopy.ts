@@ -7,7 +7,6 @@ import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { uploadCommand } from '../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../repo/config/api.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -20,14 +19,12 @@ import {
 import { putRemote } from '../remotes/remotes.js';
 import {
   announceFormat,
-  checkAllReadMoves,
   sendMove,
   gatherDecisionsHere,
   moveFromHere,
   placesInUse,
   tellFormerPlaces,
   exchangeWithDecider,
-  type MoveOptions,
 } from './moveDecisions.js';
 import { askForSeat } from './seatCall.js';
 import { checkNoOtherRepositoryVotes } from './takeOver.js';
@@ -46,7 +43,7 @@ interface SshCopyMove {
 export async function letSshCopyDecide(
   group: ConsensusClient,
   given: Remote,
-  { timeoutMs, force }: MoveOptions,
+  timeoutMs: number,
 ): Promise<SshCopyMove> {
   const { repository } = group;
   const admin = await adminOf(repository).catch(async (error: unknown) => {
@@ -54,12 +51,11 @@ export async function letSshCopyDecide(
     await checkNoOtherRepositoryVotes(group);
     throw error;
   });
-  const outdated = await checkAllReadMoves(group, force);
   const isKnown = repository.replica.config.remotes.includes(given);
   const remote = isKnown ? given : await findOrAddRemote(group, given);
   // The copy may not know this device's right yet.
   await exchangeWithDecider(group, remote, 'sync', 'bestEffort');
-  const { device, seat } = await seatAt(group, remote);
+  const { device, seat } = await askForSeat(group, remote);
   const voter = loneRepositoryOf((await group.ledger()).state.configuration);
   if (voter?.device === device && voter.seat === seat) {
     await noteDecidingSshRemote(repository, remote);
@@ -87,7 +83,7 @@ export async function letSshCopyDecide(
   return {
     device,
     remote,
-    notes: [...outdated, ...notes, ...(await tellFormerPlaces(group, former))],
+    notes: [...notes, ...(await tellFormerPlaces(group, former))],
   };
 }
 
@@ -107,7 +103,7 @@ async function renewRightToVote(
 
 /** A hint from another device may name a remote of this one by another address. */
 async function findOrAddRemote(group: ConsensusClient, given: Remote): Promise<Remote> {
-  const copy = await seatAt(group, given);
+  const copy = await askForSeat(group, given);
   const known = await findRemoteWithSeat(group, copy);
   if (known === undefined) await putRemote(group.repository.replica, given);
   return known ?? given;
@@ -126,22 +122,6 @@ async function findRemoteWithSeat(
     if (!(answer instanceof WnError) && answer.seat === seat) return remote;
   }
   return undefined;
-}
-
-async function seatAt(group: ConsensusClient, remote: Remote): ReturnType<typeof askForSeat> {
-  return askForSeat(group, remote).catch((error: unknown) => {
-    const { code, details } = rethrowIfBug(error);
-    if (details['refusal'] !== 'version') throw error;
-    const how =
-      remote.servePath === undefined
-        ? say`: ${uploadCommand(remote.url)}`
-        : say` (see ${wn('help', ['update'])})`;
-    throw new WnError(code, `the version of wn at ${remote.name} is too old to decide`, {
-      safe: 'nothing was changed',
-      hint: say`repeat this command after you have updated it${how}`,
-      details,
-    });
-  });
 }
 
 function sameDeviceError({ name }: Remote): WnError {

@@ -34,7 +34,7 @@ export function conflictsOfClaim(
   return { hiding: hiding?.path ?? null, open: [...open] };
 }
 
-/** Reads an anchor's answer. One of an earlier version says nothing about conflicts. */
+/** Reads an anchor's answer, which is JSON of any shape. */
 export function asClaimConflicts(sent: unknown): ClaimConflicts {
   const { hiding, open } = (sent ?? {}) as Partial<Record<keyof ClaimConflicts, unknown>>;
   return {

@@ -17,8 +17,6 @@ import { labelsAmong } from './serverLabels.js';
 
 const NAMED_MAX = 3;
 
-export const BEHIND_EARLIER_VERSION = say`an earlier version of wn passes no reports on; update it (see ${wn('help', ['update'])})`;
-
 type WaitVerdict = 'delivered' | 'failed' | 'moved_on' | 'no_servers';
 
 export interface ServerWait extends Pick<RolloutQuestion, 'needsEqualFiles'> {

@@ -19,12 +19,8 @@ import { listDevicesByTicket } from '../rights/devices.js';
 import type { Repository } from '../workspace/repository.js';
 import { warning, type Finding } from './finding.js';
 
-/** Programs that call themselves 0.1.0 have different rules, so only their edits can tell. */
+/** An older release reaches this copy only through a storage or a folder, so only its edits can tell. */
 const RULES_OF_RELEASE = new Map<string, number>([
-  ['0.2.0', MERGE_RULES.checked],
-  ['0.3.0', MERGE_RULES.cautious],
-  ['0.4.0', MERGE_RULES.whole],
-  ['0.5.0', MERGE_RULES.fewest],
   ['0.6.0', MERGE_RULES.frontMatter],
   ['0.7.0', MERGE_RULES.placed],
   ['0.8.0', MERGE_RULES.answers],
@@ -61,8 +57,10 @@ export function checkOlderMerges(
 /** Null if nothing says that the program is older than this one. */
 function rulesOf(program: string | undefined, ofLastEdit: number | null): number | null {
   const ofRelease = RULES_OF_RELEASE.get(program ?? '');
-  if (ofRelease === undefined)
-    return program === undefined || program === '0.1.0' ? ofLastEdit : null;
+  if (ofRelease === undefined) {
+    const isNewer = (program ?? '').localeCompare(VERSION, 'en', { numeric: true }) > 0;
+    return isNewer ? null : ofLastEdit;
+  }
   // A build from after a release has that release's version.
   return program === VERSION ? ofLastEdit : Math.max(ofRelease, ofLastEdit ?? 0);
 }

@@ -3,8 +3,6 @@ import { commandName } from '../../core/hints/commandName.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { showDevice } from '../../core/model/ids.js';
 import { VERSION } from '../../core/version.js';
-import type { Replica } from '../../repo/replica.js';
-import { isWriteEffect } from '../../repo/strong/api.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { stateOfError } from '../remotes/failover.js';
 import { repairOf } from '../findings/finding.js';
@@ -96,21 +94,12 @@ export function checkClocks(probes: readonly RemoteProbe[]): readonly Finding[] 
   );
 }
 
-/** With `--force` or from an editor's old buffer, these versions write over lines that they haven't seen. */
-const ERASES_DECISIONS = /^0\.[1-5]\./;
-
-function hasMadeStrongCommits({ strong }: Replica, device: string): boolean {
-  for (const { author, effects } of strong.history.changes())
-    if (effects.some(isWriteEffect) && showDevice(author) === device) return true;
-  return false;
-}
-
 export function checkVersions(
   { replica }: Repository,
   probes: readonly RemoteProbe[],
   remoteNames: RemoteNames,
 ): readonly Finding[] {
-  const peers = new Map<string, { readonly name: string; readonly program: string | undefined }>();
+  const peers = new Map<string, { readonly name: string; readonly program: string }>();
   const { items } = listDevicesByTicket(replica, { limit: 0, after: undefined });
   for (const { device, name, self, right, version } of items) {
     if (!self && right?.valid === true && version !== undefined)
@@ -120,20 +109,14 @@ export function checkVersions(
       });
   }
   for (const { device, name, program } of probes) {
-    if (device === undefined) continue;
-    const key = showDevice(device);
-    peers.set(key, { name, program: program ?? peers.get(key)?.program });
+    if (device !== undefined && program !== undefined)
+      peers.set(showDevice(device), { name, program });
   }
-  const findings = [...peers].flatMap(([device, { name, program }]) => {
+  const findings = [...peers.values()].flatMap(({ name, program }) => {
     if (program === VERSION) return [];
-    const risk =
-      ERASES_DECISIONS.test(program ?? '') && hasMadeStrongCommits(replica, device)
-        ? '; it makes strong commits, which with that version can erase others’ decisions'
-        : '';
-    const isNewer =
-      program !== undefined && program.localeCompare(VERSION, 'en', { numeric: true }) > 0;
+    const isNewer = program.localeCompare(VERSION, 'en', { numeric: true }) > 0;
     return warning(
-      say`${named(name)} runs ${program === undefined ? 'an older wn' : `wn ${program}`}, and this device wn ${VERSION}${risk}`,
+      say`${named(name)} runs wn ${program}, and this device wn ${VERSION}`,
       isNewer
         ? say`update wn on this machine (see ${wn('help', ['update'])})`
         : say`update wn at ${name} (see ${wn('help', ['update'])}), restart it if it is a server, and sync with it`,

@@ -86,10 +86,6 @@ async function checkRuns(
       return [problem(`scheduled runs can’t start: ${probe.message}`, again)];
     case 'late':
       return [problem('the remotes don’t answer a scheduled run in time', again)];
-    case 'older':
-      return [
-        warning(`the schedule runs an older wn, ${probe.path}, so its logins weren’t tried`, again),
-      ];
     case 'rewritten':
       return [
         warning(

@@ -133,7 +133,7 @@ function unsyncedRecord(): NoticeRecord<readonly string[]> {
   };
 }
 
-/** Reads only the paths, because the hint depends on where the next command runs. Older versions read `why`. */
+/** Reads only the paths, because the hint depends on where the next command runs. */
 function lookalikesRecord(): NoticeRecord<readonly SkippedPath[]> {
   const record = oncePerPath<SkippedPath>(
     'temporaryNames',

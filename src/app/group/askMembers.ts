@@ -20,6 +20,7 @@ import { FORKED_LEDGER_HINT, isRefusedRecordsError } from '../../consensus/ledge
 import { firstConnection } from '../../core/firstConnection.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { isPeerTooOld } from '../../sync/session/refusal.js';
 import { toWnError } from '../workspace/failure.js';
 import type { Contact } from './contacts.js';
 
@@ -206,6 +207,10 @@ function isWorthAskingAnother(error: WnError): boolean {
   return isRetryable(error) || isDeviceRefused(error) || error.code === 'invalid';
 }
 
+function needsRepair(error: WnError): boolean {
+  return isLastingLoginFailure(error) || isPeerTooOld(error);
+}
+
 class Failures {
   isWorthRetrying = false;
   isAnyoneKnown = false;
@@ -216,7 +221,7 @@ class Failures {
 
   /** `wasAsked` is true if a member answered with this error, false if it couldn't be reached. */
   add(error: WnError, wasAsked: boolean): void {
-    this.isWorthRetrying ||= isRetryable(error) && !isLastingLoginFailure(error);
+    this.isWorthRetrying ||= isRetryable(error) && !needsRepair(error);
     // Users see these errors as they are, unless another member gives a better answer.
     const isConclusive = error.code === 'unknown_outcome' || isDeviceRefused(error);
     if (!wasAsked || !isConclusive) this.fault = error;
@@ -228,8 +233,8 @@ class Failures {
       if (error?.code === 'unknown_outcome') return error;
     if (this.answer !== null) return this.answer;
     if (this.fault?.code === 'denied' && !this.isWorthRetrying) return notAdmitted(this.fault);
-    if (this.fault !== null && !this.isWorthRetrying && isLastingLoginFailure(this.fault))
-      return loginFailed(this.fault);
+    if (this.fault !== null && !this.isWorthRetrying && needsRepair(this.fault))
+      return blockedGroup(this.fault);
     return this.isAnyoneKnown ? unreachableGroup(this.fault) : noContacts(storages);
   }
 }
@@ -264,8 +269,8 @@ function notAdmitted(cause: WnError): WnError {
   });
 }
 
-/** Every way to the group needs a login that has failed. `details` keep a waiter from trying again. */
-function loginFailed(cause: WnError): WnError {
+/** Every way to the group has a failed login, or too old a `wn`. `details` keep a waiter from trying again. */
+function blockedGroup(cause: WnError): WnError {
   const options = { safe: 'nothing was changed', hint: nextStepOf(cause), details: cause.details };
   return new WnError('no_quorum', UNREACHABLE + cause.message, { ...options, cause });
 }

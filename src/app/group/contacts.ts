@@ -18,6 +18,7 @@ import { ReplicaStore } from '../../sync/replicaStore.js';
 import { withoutQuestions, type Context } from '../workspace/context.js';
 import { openFolderRemote } from '../remotes/overFolder.js';
 import { endpointOf, endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
+import { explainOldPeer } from '../remotes/refusals.js';
 import { linkedRemotes } from '../remotes/connect/upLinks.js';
 import { repositoryLocationAt } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
@@ -178,11 +179,9 @@ async function connect(
   const greeting = greetWithoutWaiting('group', store, stream.channel, ports, { timeoutMs });
   const greeted = greeting.greeted.catch(async (error: unknown) => {
     if (signal.aborted) throw givenUpError();
-    const wasCut =
-      error instanceof WnError &&
-      error.details['refusal'] === undefined &&
-      error.code === 'unreachable';
-    throw (wasCut && (await stream.fault())) || error;
+    if (!(error instanceof WnError)) throw error;
+    const wasCut = error.details['refusal'] === undefined && error.code === 'unreachable';
+    throw (wasCut && (await stream.fault())) || explainOldPeer(endpoint.remote, error);
   });
   if (!greeting.isEarly) await greeted;
   return Object.assign(new RpcClient(greeting.channel, ports.clock), {

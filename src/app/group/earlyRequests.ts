@@ -4,27 +4,17 @@ import {
   type Decider,
   type SubmitOptions,
 } from '../../consensus/driver/decider.js';
-import type { Basis } from '../../consensus/strong/basis.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import { missingCommits } from '../../repo/history/api.js';
-import type { Replica } from '../../repo/replica.js';
-import { lastVersionAtRemote } from '../../sync/checkpointStore.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { commitsToHandIn, mayReferToChunks } from './requests/basisHere.js';
+import { commitsToHandIn } from './requests/basisHere.js';
 
-const FIRST_VERSION_WITH_EARLY_REQUESTS = 7;
 /** If the push takes longer, the caller repeats the request after it. */
 const COMMITS_WAIT_MS = 1_000;
 /** A session announces its commits only at its end, which is a round trip later. */
 const COMMITS_POLL_MS = 4;
-
-/** The remote waits only for commits, so chunks must arrive before the request. */
-export function maySubmitEarly(replica: Replica, remote: string, commits: Basis): boolean {
-  const version = lastVersionAtRemote(replica.ports.storage, remote) ?? 0;
-  return version >= FIRST_VERSION_WITH_EARLY_REQUESTS && !mayReferToChunks(replica, commits);
-}
 
 /** The answering side: passes an early request on only once its commits are stored here. */
 export class EarlyRequestGate extends DeciderWrapper {

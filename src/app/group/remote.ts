@@ -57,7 +57,12 @@ import {
   lacksMajorityWithout,
   membersWithoutVoteRight,
 } from './membership.js';
-import { arePlainRenewals, commitsToHandIn, refersToChunks } from './requests/basisHere.js';
+import {
+  arePlainRenewals,
+  commitsToHandIn,
+  mayReferToChunks,
+  refersToChunks,
+} from './requests/basisHere.js';
 import { CLOCK_SKEW_REFUSAL, GROUP_RECOVERED_REFUSAL } from './requests/refusals.js';
 import { checkHoldsCapability, holdsAnyCapability } from './requests/rights.js';
 import { noteVoterAnswer } from './preferredVoter.js';
@@ -65,7 +70,6 @@ import { cannotDecideError, isSshRemote } from './sshVoter.js';
 import type { Remote } from '../../repo/config/api.js';
 import { semaphore } from '../../core/pool.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { maySubmitEarly } from './earlyRequests.js';
 import type { Urgency } from '../remotes/exchangeContext.js';
 
 /** Most former anchors are switched off, and the caller has already waited for its whole time-out. */
@@ -257,8 +261,8 @@ export class RemoteDecider implements Decider {
     let early: Promise<Reached | WnError> | undefined;
     const pushError = await this.options.carrier
       .deliver(remote, commits, timeoutMs, unwanted, () => {
-        if (far && maySubmitEarly(replica, remote.name, commits))
-          early = submit(true).catch(rethrowIfBug);
+        // The remote waits only for commits, so chunks must arrive before the request.
+        if (far && !mayReferToChunks(replica, commits)) early = submit(true).catch(rethrowIfBug);
       })
       .then(() => null, rethrowIfBug);
     const answer = await early;

@@ -13,13 +13,7 @@ import {
   serversOfTag,
   type Rollout,
 } from '../delivery/rollout.js';
-import {
-  BEHIND_EARLIER_VERSION,
-  showProgress,
-  verdictOn,
-  type ServerWait,
-  type WaitResult,
-} from '../delivery/verdict.js';
+import { showProgress, verdictOn, type ServerWait, type WaitResult } from '../delivery/verdict.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
@@ -111,8 +105,7 @@ async function syncOnce(
   await arrivals.settleIfNoted();
   await ownDelivery(repository);
   if (isFirst) await warnOfGaps(context, verdict);
-  if (all.length === 0 || verdict.answered.some((name) => heard.get(name)?.knowsReports))
-    return null;
+  if (all.length === 0 || verdict.answered.some((name) => heard.has(name))) return null;
   const [failed] = verdict.failures;
   if (failed !== undefined) {
     const { code, message } = failed.error;
@@ -120,7 +113,6 @@ async function syncOnce(
     return { text: `${failed.name}: ${message}`, isLasting };
   }
   if (all.every(isStorage)) return { text: BEHIND_STORAGE, isLasting: true };
-  if (heard.size > 0) return { text: BEHIND_EARLIER_VERSION, isLasting: true };
   return { text: 'no remote is online', isLasting: false };
 }
 

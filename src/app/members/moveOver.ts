@@ -9,12 +9,10 @@ import { groupBy, nonEmpty, slicesOf } from '../../core/collections.js';
 import { afterPartialChange, rethrowIfBug, WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
-import { FORMAT_FOR_TEAMS } from '../../core/model/op.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { isGuestTicket } from '../../repo/rights/api.js';
 import { unattendedKind } from '../group/roster/moreRights.js';
-import { checkAnchorsCanFollow, type WithOutdated } from '../remotes/formatReaders.js';
 import { whyNotInForce } from '../results/capabilities.js';
 import { freeMemberName } from '../results/memberNames.js';
 import { allCaps, capResult, type CapResult } from '../rights/chains.js';
@@ -38,20 +36,18 @@ export interface MoveOverOptions extends DecisionOptions {
   readonly isOwnDevice?: ((offer: DeviceOffer) => Promise<boolean>) | undefined;
   /** Devices that stay as they are. */
   readonly leftOut: readonly string[];
-  /** Go on even if an anchor can't read the format for members. */
-  readonly force: boolean;
   /** Gets the result before anything is changed. */
   readonly confirm: (result: MoveOverResult) => Promise<boolean>;
 }
 
-export interface MoveOverResult extends WithOutdated {
+export interface MoveOverResult {
   /** The members that are new, or get devices. */
   readonly members: readonly MemberResult[];
   /** Rights that belong to no member. They end with the right of their maker. */
   readonly others: readonly CapResult[];
   /** Devices that `--person` gives to an admin or owner in vain, because no person holds their keys. */
   readonly unfit?: readonly string[];
-  /** True if the workspace gets a format that earlier versions of wn can't read. */
+  /** True if the workspace moves to format 4. */
   readonly upgrades: boolean;
   /** The command without which nobody can join through this copy's remote. */
   readonly next?: UserText;
@@ -99,12 +95,6 @@ export async function moveOver(
       hint: say`each of them runs: ${elsewhere(wn('member invite', ['NAME'], { key: 'KEY' }))}`,
     });
   }
-  const outdated = await checkAnchorsCanFollow(
-    context,
-    repository,
-    FORMAT_FOR_TEAMS,
-    options.force,
-  );
   const next = await commandToLetRemoteDecide(repository);
   const result = {
     members: changes.flatMap((change) =>
@@ -115,7 +105,6 @@ export async function moveOver(
     others: byHolder(others.map((signed) => capResult(replica, lookup, signed))),
     ...nonEmpty({ unfit }),
     upgrades: !replica.history.hasTeamFormat,
-    ...outdated,
     ...(next !== null && { next }),
     ...(fetch.unreached.length > 0 && { unreached: fetch.unreached }),
   };

@@ -4,7 +4,6 @@ import { WnError, hasCode, rethrowIfBug, joinHints, withHint } from '../../core/
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/api.js';
-import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { findDamagedCommits } from '../../repo/upkeep/api.js';
@@ -16,7 +15,6 @@ import { unsentTest } from '../history/unsent.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
-import { checkAnchorsCanFollow, type WithOutdated } from '../remotes/formatReaders.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { explainDamage, pullLostCommits } from '../sync/healStep.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
@@ -46,7 +44,7 @@ export type PurgeRequest =
   | { readonly paths: readonly string[]; readonly keep: boolean; readonly ignore: boolean }
   | { readonly message: string };
 
-export interface PurgePreview extends WithOutdated {
+export interface PurgePreview {
   /** The present or last paths of what is erased. Empty for a message. */
   readonly paths: readonly string[];
   readonly commits: number;
@@ -65,7 +63,7 @@ export interface PurgeResult extends PurgePreview, PurgeStatus {
 
 export interface PurgeOptions {
   readonly timeoutMs: number;
-  /** Go on even if a remote can't read purges, or a kept file that is named has a new secret. */
+  /** Go on even if a kept file that is named has a new secret. */
   readonly force?: boolean;
   /** Returns false to stop before anything is erased. */
   readonly confirm: (preview: PurgePreview) => Promise<boolean>;
@@ -114,7 +112,6 @@ async function orderAndErase(
   await group.refresh(timeoutMs).catch(explainNoQuorum);
   // What the remotes have and this copy lacks would need a second round.
   await exchange(context, repository, 'pull');
-  const outdated = await checkAnchorsCanFollow(context, repository, FORMAT_WITH_PURGES, force);
   const nodesAt = (path: string): readonly NodeId[] => {
     const nodes = findNodes(replica, path, keep);
     if (nodes.length > 0 || otherVersions(replica, [path]).length > 0) return nodes;
@@ -133,7 +130,7 @@ async function orderAndErase(
   const isIgnored = (path: string): boolean => isUnsynced({ path, type: 'file' });
   const ignored = shown.paths.filter(isIgnored);
   if (keep) await checkKeptFiles(context, repository, shown.paths, force ? given : []);
-  if (!(await confirm({ ...shown, tags, ignored, ...outdated })))
+  if (!(await confirm({ ...shown, tags, ignored })))
     throw new WnError('interrupted', 'nothing was erased');
   const notes = await stopWriters(group, named);
   if (ignore) await ignoreForGood(repository, given);
@@ -187,7 +184,6 @@ async function orderAndErase(
     copies,
     kept,
     ...status,
-    ...outdated,
     ...(note && { note }),
   };
 }

@@ -33,8 +33,6 @@ interface ProbeAnswer {
   /** Set if a wn answered. */
   readonly device?: DeviceId;
   readonly program?: string;
-  /** The newest version of the protocol that it offers. */
-  readonly protocol?: number;
   /** How far this machine's clock is ahead of the remote's. */
   readonly aheadMs?: number;
   readonly isDiskFull?: boolean;
@@ -149,7 +147,7 @@ async function askFolder(
   }
 }
 
-/** Begins a session, and leaves it after the greetings. A program without ABOUT just hangs up. */
+/** Begins a session, and leaves it after the greetings. */
 async function askProgram(
   { replica }: Repository,
   connection: Connection,
@@ -159,15 +157,9 @@ async function askProgram(
   const { ports } = replica;
   const { clock } = ports;
   const store = new ReplicaStore(replica);
-  const { channel, device, protocol } = await greetForPurpose(
-    'pull',
-    store,
-    connection.channel,
-    ports,
-    {
-      timeoutMs,
-    },
-  );
+  const { channel, device } = await greetForPurpose('pull', store, connection.channel, ports, {
+    timeoutMs,
+  });
   const cancel = clock.after(timeoutMs, () => void channel.close());
   let answer: ProbeAnswer | null = null;
   try {
@@ -192,5 +184,5 @@ async function askProgram(
     cancel();
     await channel.close();
   }
-  return { device, protocol, ...answer, ...(log && { decisions: log.result }) };
+  return { device, ...answer, ...(log && { decisions: log.result }) };
 }

@@ -3,10 +3,12 @@ import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { uploadCommand } from '../../node/ssh/remoteCommand.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/api.js';
 import { howMemberGetsRight, memberOfDevice } from '../../repo/rights/api.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import { isPeerTooOld, peerTooOldError } from '../../sync/session/refusal.js';
 import type { Repository } from '../workspace/repository.js';
 import { expiredMemberOf, mayVote, renewalCommand } from '../results/expiredMember.js';
 import { widestCapOf } from '../results/capabilities.js';
@@ -33,14 +35,14 @@ export function isDeviceRefused(error: WnError): boolean {
 /**
  * Adds a hint to a `denied` error. If this copy refused the remote, the session's error is vague on
  * purpose, because the remote receives it too. This function then gives the user the real reason.
- * Returns other errors as they are.
+ * Returns other errors as `explainOldPeer` does.
  */
 export function explainDenial(
   repository: Repository,
   remote: Remote,
   error: WnError | null,
 ): WnError | null {
-  if (error?.code !== 'denied') return error;
+  if (error?.code !== 'denied') return error && explainOldPeer(remote, error);
   const { replica, location } = repository;
   if (isDeviceRefused(error) && holdsOtherWorkspace(repository, remote)) {
     return new WnError('denied', `${remote.url} holds another workspace`, {
@@ -68,6 +70,14 @@ export function explainDenial(
     lastDeviceAtRemote(replica.ports.storage, remote.name),
     error,
   );
+}
+
+/** If the remote's `wn` is too old, names the remote, and offers an SSH host the upload. Keeps other errors. */
+export function explainOldPeer({ name, url, servePath }: Remote, error: WnError): WnError {
+  if (!isPeerTooOld(error)) return error;
+  const takesUpload = servePath === undefined && parseAddressOfKind('ssh', url, '/') !== null;
+  const upload = say`to update wn there, upload this version: ${uploadCommand(url)}`;
+  return peerTooOldError(`the machine at ${name}`, takesUpload ? upload : undefined);
 }
 
 /** A remote refuses a device that it hasn't heard of in the same way as a removed one. */

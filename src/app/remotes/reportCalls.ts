@@ -36,7 +36,7 @@ export async function sendChangedReport(
   const outdated = remotes.filter(({ name, url }) => {
     const last = remotesReportedTo(repository).get(name);
     if (last === undefined) return false;
-    if (last.knowsReports && now.report?.serial !== last.told.report?.serial) return true;
+    if (now.report?.serial !== last.told.report?.serial) return true;
     const keepsFiles = replica.config.knownAnchors?.includes(url) !== true;
     return keepsFiles && JSON.stringify(now.files) !== JSON.stringify(last.told.files);
   });
@@ -75,7 +75,7 @@ export async function askAboutSilentServers(
 ): Promise<void> {
   const { replica } = repository;
   const remotes = replica.config.remotes.filter(
-    ({ name }) => answered.includes(name) && remotesReportedTo(repository).get(name)?.knowsReports,
+    ({ name }) => answered.includes(name) && remotesReportedTo(repository).has(name),
   );
   if (remotes.length === 0 || isServer(repository) || isRunner(replica)) return;
   const fetchAll = () => fetchReports(context, repository, CALL_MS, remotes);

@@ -11,10 +11,9 @@ import { reportStoreOf } from '../../sync/reports/store.js';
 import { isServer, ownDelivery } from '../delivery/ownReport.js';
 import type { Repository } from '../workspace/repository.js';
 
-/** How a remote's last session in this process went. */
+/** How a remote's last session in this process went. A storage has none, since it carries no reports. */
 export interface ReportedTo {
   readonly told: OwnDelivery;
-  readonly knowsReports: boolean;
   /** The tags of servers that the remote knows, and this copy doesn't. */
   readonly tagsOfStrangers: readonly string[];
 }
@@ -66,7 +65,7 @@ export function remotesReportedTo(repository: Repository): Map<string, ReportedT
 export function noteReportedTo(
   repository: Repository,
   remote: string,
-  { told, peerKnowsReports: knowsReports, tagsOfStrangers }: ReportExchange,
+  { told, hasBegun, tagsOfStrangers }: ReportExchange,
 ): void {
-  remotesReportedTo(repository).set(remote, { told, knowsReports, tagsOfStrangers });
+  if (hasBegun) remotesReportedTo(repository).set(remote, { told, tagsOfStrangers });
 }

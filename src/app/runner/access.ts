@@ -61,7 +61,7 @@ export interface RunnerClaim {
   readonly claimed: ClaimResult;
   /** The monotonic time from which the lease counts. */
   readonly sinceMs: number;
-  /** Empty if the route can't know them: a summary, or an anchor of an earlier version. */
+  /** Empty if the route can't know them, as with a summary. */
   readonly conflicts: ClaimConflicts;
 }
 

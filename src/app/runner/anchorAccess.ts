@@ -16,6 +16,7 @@ import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { Draft } from '../../repo/draft.js';
 import { placeholderNameOfTag, tagOp, type TagState } from '../../repo/tags/api.js';
+import { isPeerTooOld } from '../../sync/session/refusal.js';
 import { initialContent } from '../../tree/commit/edit.js';
 import type { StrongCommitInfo } from '../../tree/commit/workCopy.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
@@ -75,7 +76,6 @@ import type { FileDifferences } from '../history/unreleased.js';
 
 /** A job can't ask for an outcome later, so it asks for this many time-outs more than a copy. */
 const RESEND_TIMEOUTS = 6;
-const OLD_ANCHOR_TEXT = 'an anchor runs an earlier version of wn';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 type Decision = RunnerAnswer<'submit'> & { readonly proof: Proof; readonly request: string };
@@ -100,9 +100,7 @@ export class AnchorAccess implements RunnerAccess {
     await this.reach(read.strong, read.timeoutMs);
     const { at } = read;
     if (at === null) return this.anchors.call<'show', WorknodeResult>('show', read, read);
-    return this.anchors
-      .call<'showAt', WorknodeResult>('showAt', { ...read, at }, read)
-      .catch(needsCopyIfOld);
+    return this.anchors.call<'showAt', WorknodeResult>('showAt', { ...read, at }, read);
   }
 
   async readFile(read: RunnerRead, write: (piece: Uint8Array) => Promise<void>): Promise<void> {
@@ -111,13 +109,7 @@ export class AnchorAccess implements RunnerAccess {
     for (let offset = 0; ;) {
       const { hash, size, bytes } = await (read.at === null
         ? this.anchors.call('read', { ...read, offset }, read)
-        : this.anchors
-            .call('readAt', { ...read, at: read.at, offset }, read)
-            .catch((error: unknown) => {
-              // A temporary copy would print the beginning again.
-              if (offset > 0) throw error;
-              return needsCopyIfOld(error);
-            }));
+        : this.anchors.call('readAt', { ...read, at: read.at, offset }, read));
       // Only a change of anchor can lead to another version.
       if (hash !== (first ??= hash) || (bytes.byteLength === 0 && offset < size)) {
         throw new WnError('conflict', `${read.path} was changed while it was being read`, {
@@ -133,7 +125,7 @@ export class AnchorAccess implements RunnerAccess {
   async setFields(change: RunnerChange): Answer<'setFields'> {
     const { context, anchors } = this;
     const { token = null, timeoutMs } = change;
-    // Anchors of earlier versions need the path.
+    // An anchor reads an expectation only with its path.
     const expect = change.expect.map((text) =>
       splitExpectation(text).file === null ? `${change.path || '.'}#${text}` : text,
     );
@@ -142,7 +134,7 @@ export class AnchorAccess implements RunnerAccess {
       const isAboutEmpty =
         code === 'conflict' && details['reason'] === 'value' && isEmptyValue(details['value']);
       if (isAboutEmpty && expect.some(expectsEmpty))
-        throw new NeedsCopy('anchors of earlier versions match FIELD= only with a missing field');
+        throw new NeedsCopy('anchors with wn 0.6 match FIELD= only with a missing field');
       throw error;
     };
     const assignments = change.assignments.map(parseAssignment);
@@ -199,7 +191,7 @@ export class AnchorAccess implements RunnerAccess {
 
   async listTags(read: RunnerTagRead): Answer<'listTags'> {
     await this.reach(read.strong, read.timeoutMs);
-    return this.anchors.call<'listTags', TagListing>('listTags', read, read).catch(needsCopyIfOld);
+    return this.anchors.call<'listTags', TagListing>('listTags', read, read);
   }
 
   async moveTag(order: TagOrder): Answer<'moveTag'> {
@@ -207,7 +199,7 @@ export class AnchorAccess implements RunnerAccess {
     const { name, message, token, timeout: timeoutMs } = order;
     await this.reach(order.strong || token !== undefined, timeoutMs);
     if (token !== undefined) await this.confirmClaim(token, timeoutMs);
-    const plan = await this.anchors.call('planTag', order, { timeoutMs }).catch(needsCopyIfOld);
+    const plan = await this.anchors.call('planTag', order, { timeoutMs });
     if (plan.move === null) return plan.notes as MovedTag;
     const { place, state, previous, after } = plan.move;
     requireRightToTag(runner, after !== null);
@@ -328,9 +320,10 @@ export class AnchorAccess implements RunnerAccess {
     this.facts ??= await anchors.facts(timeoutMs).catch((error: unknown) => {
       const { code, cause } = rethrowIfBug(error);
       if (code !== 'no_quorum') throw error;
-      if (anchors.hasMetOldAnchor) throw new NeedsCopy(OLD_ANCHOR_TEXT);
+      if (anchors.hasMetUnknownMember) throw new NeedsCopy('the ticket doesn’t know an anchor');
       if (anchors.given.length < this.runner.ticket.addresses.length)
         throw new NeedsCopy('no anchor answers');
+      if (isPeerTooOld(cause)) throw error;
       const why = cause instanceof WnError ? cause.message : 'no answer came in time';
       throw new WnError(
         needsGroup ? code : 'unreachable',
@@ -433,7 +426,7 @@ export class AnchorAccess implements RunnerAccess {
       this.anchors.call('planDecision', { ...asked, nonce }, { timeoutMs }, (draft) =>
         checkTagDecision(plannedRequest(draft, nonce), placeholder, proposal),
       );
-    const request = await plan(this.newNonce()).catch(needsCopyIfOld);
+    const request = await plan(this.newNonce());
     const resendMs = RESEND_TIMEOUTS * timeoutMs;
     const decision = await this.decide(request, `the tag ${name}`, timeoutMs, resendMs);
     if (decision.proof.outcome.outcome === 'accepted') return decision.proof.entry.index;
@@ -459,12 +452,9 @@ export class AnchorAccess implements RunnerAccess {
       return plan;
     };
     const hasGroup = anchors.knowsVoters || this.facts?.isAnchor === false;
-    const reserved = hasGroup
-      ? await tryReserving(context, runner, reserve).catch(needsCopyIfOld)
-      : null;
+    const reserved = hasGroup ? await tryReserving(context, runner, reserve) : null;
     const unreserved = { ...question, reserves: false, nonce: this.newNonce() };
-    const plan =
-      reserved ?? (await anchors.call('planTask', unreserved, file).catch(needsCopyIfOld));
+    const plan = reserved ?? (await anchors.call<'planTask'>('planTask', unreserved, file));
     const name = { ...plan, isReserved: reserved !== null };
     return fileOfTask(file, schemaOfText(plan.schema), name, context.rng);
   }
@@ -548,10 +538,6 @@ export class AnchorAccess implements RunnerAccess {
     const owner = showDevice(signer.publicKey);
     return { path, owner, ownerName: name, token, until: showWallTime(untilMs) };
   }
-}
-
-function needsCopyIfOld(error: unknown): never {
-  throw rethrowIfBug(error).message === UNKNOWN_CALL_TEXT ? new NeedsCopy(OLD_ANCHOR_TEXT) : error;
 }
 
 /** The error of a proven rejection, in the anchor's words if they fit it. */

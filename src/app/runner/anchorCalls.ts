@@ -17,6 +17,7 @@ import { isRetryable, waitAtMost } from '../../core/retry.js';
 import { greetForPurpose } from '../../sync/handover.js';
 import { shownCaps } from '../../sync/replicaStore.js';
 import { isUnknownMemberError, type GreetingStore } from '../../sync/session/hello.js';
+import { isPeerTooOld, peerTooOldError } from '../../sync/session/refusal.js';
 import { askUntilAnswered } from '../group/askMembers.js';
 import { parseAddressOfKind, showWnAddress, type WnAddress } from '../remotes/connect/address.js';
 import {
@@ -64,8 +65,8 @@ interface AnchorCallLimits {
 type AnchorDialer = (signal: AbortSignal) => Promise<AnchorContact>;
 
 export class AnchorCalls {
-  /** True if an anchor runs a version that doesn't know these calls. */
-  hasMetOldAnchor = false;
+  /** True if only a copy can tell whether the device at an anchor's address is a member. */
+  hasMetUnknownMember = false;
   /** Set by a job that will take turns, which works only among the jobs at one anchor. */
   prefersFirst = false;
   /** The addresses of the ticket at which `wn` listens. */
@@ -268,13 +269,14 @@ export class AnchorCalls {
     const greeted = await greetForPurpose('runner', store, opened, context, { timeoutMs }).catch(
       (error: unknown) => {
         const { details, message } = rethrowIfBug(error);
+        if (isPeerTooOld(error)) throw peerTooOldError(`the anchor at ${address.host}`);
         // Only a copy can find out whether the roster has that anchor.
-        if (!isUnknownMemberError(error as WnError) && details['refusal'] !== 'version') {
+        if (!isUnknownMemberError(error as WnError)) {
           if (details['refusal'] === 'denied' && this.votes(device))
             this.refusal = error as WnError;
           throw error;
         }
-        this.hasMetOldAnchor = true;
+        this.hasMetUnknownMember = true;
         // With this code, other anchors are asked, but this one isn't asked again.
         throw new WnError('invalid', message, { cause: error });
       },

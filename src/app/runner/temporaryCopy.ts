@@ -1,6 +1,6 @@
 /**
- * Serves a job from a copy in a temporary folder, where no anchor answers for it: with a storage, an
- * SSH host, or an anchor of an earlier version. The copy writes no files, and is removed afterwards.
+ * Serves a job from a copy in a temporary folder, where no anchor answers for it: with a storage or
+ * an SSH host. The copy writes no files, and is removed afterwards.
  */
 import { withHint, WnError, safeAndNext, joinHints } from '../../core/errors.js';
 import { DEVICE_LOGS_MAX } from '../../core/limits.js';

@@ -2,14 +2,8 @@
 import { isRetryable, sleep } from '../../core/retry.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { RolloutAnswer } from '../delivery/rollout.js';
-import {
-  BEHIND_EARLIER_VERSION,
-  showProgress,
-  verdictOn,
-  type ServerWait,
-  type WaitResult,
-} from '../delivery/verdict.js';
-import { UNKNOWN_CALL_TEXT, type RunnerQuestion } from '../runnerHost/calls.js';
+import { showProgress, verdictOn, type ServerWait, type WaitResult } from '../delivery/verdict.js';
+import type { RunnerQuestion } from '../runnerHost/calls.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { AnchorCalls } from './anchorCalls.js';
@@ -49,8 +43,6 @@ export async function waitAtAnchors(
       await anchors.turnToNext();
       continue;
     }
-    if (answer.message === UNKNOWN_CALL_TEXT)
-      return { answer: last, obstacle: BEHIND_EARLIER_VERSION };
     if (!isRetryable(answer)) throw answer;
     if (leftMs <= 0) return { answer: last, obstacle: answer.message };
     await sleep(clock, Math.min(leftMs, RETRY_MS), signal);

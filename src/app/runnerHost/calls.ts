@@ -171,7 +171,7 @@ const CALLS = {
       ...{ place: COMMIT_PLACE, schema: SCHEMA },
       /** The last folder on the path that exists, and the number of missing ones below it. */
       ...{ parent: NODE_ID_CODEC, missing: uint('missing folders') },
-      /** For a task of an earlier version: its number, and how many of its possible names are taken. */
+      /** Always 0. Fields are known by their position, and 0.9.0 expects these. */
       ...{ number: uint('number'), taken: uint('taken names') },
     }),
   ],

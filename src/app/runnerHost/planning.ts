@@ -166,13 +166,12 @@ export class RunnerPlanner {
     const { replica, work } = this;
     const { view, root, ports } = replica;
     const { title } = question;
-    let [number, taken] = [0, 0];
     const task =
       title === null
         ? null
         : taskFileIn(work.schema(), title, {
-            nextNumber: (type) => (number = nextTaskNumber(replica, work, type)),
-            isTaken: (each) => view.entry(each) !== null && ++taken > 0,
+            nextNumber: (type) => nextTaskNumber(replica, work, type),
+            isTaken: (each) => view.entry(each) !== null,
             stored: (each) => spellingInView(view, each),
           });
     const path = spellingInView(view, question.path);
@@ -182,7 +181,7 @@ export class RunnerPlanner {
     let [folder, missing] = [parentPath(file.path), 0];
     for (; folder !== '' && view.entry(folder) === null; folder = parentPath(folder)) missing++;
     const parent = view.entry(folder)?.node ?? root;
-    const facts = { parent, missing, number, taken, schema: committedSchemaText(replica) };
+    const facts = { parent, missing, number: 0, taken: 0, schema: committedSchemaText(replica) };
     const needsEntry = newestStrongDependency(view.record(parent).strong) > 0;
     return (log) => ({
       ...facts,

@@ -48,8 +48,6 @@ export type ScheduleProbe =
   | { readonly kind: 'tried'; readonly failed: readonly FailedRemote[] }
   /** The program ended before it tried any remote. */
   | { readonly kind: 'broken'; readonly message: string }
-  /** The program is an older `wn`, which has no probe. */
-  | { readonly kind: 'older'; readonly path: string }
   | { readonly kind: 'late' }
   /** The user has rewritten the command. Running it might do anything. */
   | { readonly kind: 'rewritten' };
@@ -102,7 +100,6 @@ export async function probeUnattended(
   if (late.signal.aborted) return { kind: 'late' };
   const { result, error } = (parseJson(stdout) ?? {}) as ProbeDocument;
   if (result?.failed !== undefined) return { kind: 'tried', failed: result.failed };
-  if (error?.code === 'usage') return { kind: 'older', path: script };
   const why = (await ended)?.message ?? /^\w*Error\b.*/m.exec(stderr)?.[0] ?? stderr;
   return {
     kind: 'broken',
@@ -113,7 +110,7 @@ export async function probeUnattended(
 /** What `wn schedule probe --json` prints. */
 interface ProbeDocument {
   readonly result?: { readonly failed?: readonly FailedRemote[] };
-  readonly error?: Pick<WnError, 'code' | 'message'>;
+  readonly error?: Pick<WnError, 'message'>;
 }
 
 function probeArguments(

@@ -175,8 +175,6 @@ function whyUnknown(probe: Exclude<ScheduleProbe, { kind: 'tried' }>): string {
       return probe.message;
     case 'late':
       return `a test of the login didn’t end within ${PROBE_LIMIT_MS / 1000} seconds`;
-    case 'older':
-      return `the login wasn’t tried, because ${probe.path} is an older version`;
     case 'rewritten':
       return 'the login wasn’t tried, because the command was changed by hand';
   }

@@ -92,7 +92,7 @@ export function removeWorkspace(
 
 function notRemovedError(): WnError {
   return new WnError('busy', 'the running anchor hasn’t removed the workspace', {
-    hint: 'it may be an earlier version of wn; restart it, and it removes the workspace then',
+    hint: 'restart the anchor, and it removes the workspace then',
   });
 }
 

@@ -16,7 +16,6 @@ import { type MemberAddress, syncWithMember } from '../group/callMember.js';
 import type { Context } from '../workspace/context.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
 import type { DamageState } from '../../repo/damage/record.js';
-import { FIRST_VERSION_FOR_TEAMS } from '../../sync/session/frames.js';
 import { PeerFeed } from './peerFeed.js';
 
 /**
@@ -45,8 +44,6 @@ export class PeerFollower {
   /** The replica's damage before that session. A change of it asks for another. */
   private damage: DamageState | null = null;
   private failures = 0;
-  /** False for an earlier version, which would send every commit back and on to the others. */
-  private takesFeed = false;
   private fullSyncAtMs = 0;
   private syncedAtMs: number;
 
@@ -86,11 +83,10 @@ export class PeerFollower {
   }
 
   /** Call this after each successful session with the peer, so that no other repeats its work. */
-  noteSession({ peerHave, version = 0 }: SyncReport): void {
+  noteSession({ peerHave }: SyncReport): void {
     this.holds = frontierOfLogHeads(peerHave ?? []);
     this.syncedAtMs = this.context.clock.monotonicMs();
-    this.takesFeed = version >= FIRST_VERSION_FOR_TEAMS;
-    if (this.takesFeed && !this.feed.isRunning && !this.stopping.signal.aborted)
+    if (!this.feed.isRunning && !this.stopping.signal.aborted)
       this.feed.run().then(() => this.wake(), this.events.onError);
   }
 
@@ -110,7 +106,7 @@ export class PeerFollower {
       await shared.settle();
     }
     const hasNews = (): boolean =>
-      (this.takesFeed && !this.feed.isRunning) ||
+      !this.feed.isRunning ||
       this.lagCommits > 0 ||
       this.chunkWrites !== shared.chunkWrites ||
       this.damage !== shared.replica.knownDamage.state;

@@ -64,9 +64,6 @@ interface DeviceDialler {
   failures: number;
   /** True while another connection to the device makes dialling needless. */
   isResting: boolean;
-  /** True after the device has refused a link, as earlier versions do. */
-  takesNoLinks: boolean;
-  readonly replacesRelay?: true;
   /** True during the pause after a failure. */
   isPausing?: boolean;
   /** Set while the follower of a remote waits for the outcome. */
@@ -222,7 +219,7 @@ export class PeerLinks {
     for (const link of this.links) {
       this.sendFlags(link);
       const { multiplexer, device, isDialled, replacesRelay } = link;
-      // An earlier version doesn't say what it wants. It dials again if it misses the link.
+      // The peer's flags may not be here yet. It dials again if it misses the link.
       const peerFlags = multiplexer.peerFlags ?? (replacesRelay ? LINK_FLAGS.wantsLink : 0);
       if (!isDialled || plan.keeps(device) || (peerFlags & LINK_FLAGS.wantsLink) !== 0) continue;
       if (multiplexer.openChannels > 1) this.planning.schedule(BUSY_LINK_MS);
@@ -237,8 +234,7 @@ export class PeerLinks {
   /** The caller tries for a direct link too, but may be the only one whose router has opened a port. */
   private async replaceRelay(device: DeviceId, signal: AbortSignal): Promise<void> {
     const direct = await this.ways?.findDirect(device, signal);
-    const dialler = { takesNoLinks: false, replacesRelay: true } as const;
-    if (direct) await this.use(direct, device, dialler).catch(rethrowIfBug);
+    if (direct) await this.use(direct, device, true).catch(rethrowIfBug);
   }
 
   private async keepDialling(ways: Ways, device: DeviceId): Promise<void> {
@@ -248,24 +244,19 @@ export class PeerLinks {
       wakeUp: new WakeableSleep(clock),
       failures: 0,
       isResting: false,
-      takesNoLinks: false,
     };
     this.diallers.set(device, dialler);
     if (this.plan.isWorthListing(device)) peers.noteDialled(device);
     while (!live.signal.aborted && this.plan.wants(device)) {
       const hasSession = (): boolean => live.sessions.of(device).length > 0;
-      dialler.isResting = this.linksTo(device).length > 0 || (dialler.takesNoLinks && hasSession());
+      dialler.isResting = this.linksTo(device).length > 0;
       if (dialler.isResting) {
         await dialler.wakeUp.sleep(REDIAL_ABSENT.maxMs);
-        dialler.takesNoLinks &&= hasSession();
         continue;
       }
       const seenMs = peers.lastSeenMs(device);
-      const tookLinks = !dialler.takesNoLinks;
       const error = await this.dial(ways, device, dialler).catch(rethrowIfBug);
       if (live.signal.aborted) break;
-      if (tookLinks && dialler.takesNoLinks) continue;
-      dialler.takesNoLinks = false;
       peers.noteFailure(device, error);
       logDebug(live.context, 'connection', () => `to ${device}: ${error?.message ?? 'closed'}`);
       const isAbsent = clock.wallMs() - (peers.lastSeenMs(device) ?? 0) > LATELY_MS;
@@ -302,7 +293,7 @@ export class PeerLinks {
     try {
       const dialled = await ways.dial(device, giveUp.signal).finally(cancel);
       const sinceMs = context.clock.monotonicMs();
-      const error = await this.use(dialled, device, dialler);
+      const error = await this.use(dialled, device, false);
       if (context.clock.monotonicMs() - sinceMs > STEADY_MS) dialler.failures = 0;
       return error;
     } finally {
@@ -313,31 +304,26 @@ export class PeerLinks {
   private async use(
     { connection, way, better }: DialledConnection,
     device: DeviceId,
-    dialler: Pick<DeviceDialler, 'takesNoLinks' | 'replacesRelay'>,
+    replacesRelay: boolean,
   ): Promise<WnError | null> {
     const { live } = this.host;
     void better?.then(
-      (next) => next && this.track(this.use(next, device, dialler).catch(rethrowIfBug)),
+      (next) => next && this.track(this.use(next, device, replacesRelay).catch(rethrowIfBug)),
     );
     try {
       if (live.signal.aborted) return null;
-      if (dialler.takesNoLinks) return await this.host.follow(connection.channel, way);
       const { channel } = await live.read(() =>
         greetForPurpose('link', live.shared.store(), connection.channel, live.context, {
           timeoutMs: SYNC_ADMISSION_MS,
           expected: device,
         }),
       );
-      const { replacesRelay = false } = dialler;
       const link = this.addLink(channel, { device, way, isDialled: true, replacesRelay });
       const following = this.host
         .follow(link.multiplexer.open().channel, way)
         .finally(() => link.multiplexer.close());
       const [linkError, sessionError] = await Promise.all([this.runLink(link), following]);
       return linkError ?? sessionError;
-    } catch (error) {
-      if (rethrowIfBug(error).details['refusal'] === 'version') dialler.takesNoLinks = true;
-      throw error;
     } finally {
       connection.channel.close().catch(() => undefined);
     }
@@ -398,7 +384,7 @@ export class PeerLinks {
       return this.planning.schedule();
     }
     const links = this.linksTo(device);
-    // The session ends just after its link, which doesn't make the peer an earlier version.
+    // The session ends just after its link, whose flags must stay until then.
     if (links.length === 0 && sessions.every(({ isLinked }) => isLinked)) return;
     const flags = links.reduce((all, { multiplexer }) => all | (multiplexer.peerFlags ?? 0), 0);
     const isFar = sessions.some(({ way }) => way === 'dht' || way === 'relay');

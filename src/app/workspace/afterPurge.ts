@@ -153,7 +153,7 @@ async function dueReport(copy: PurgedCopy): Promise<ErasureReport | null> {
 async function reportErasureIfDue(copy: PurgedCopy): Promise<void> {
   const report = await dueReport(copy);
   if (report === null) return;
-  // Earlier versions look for a report on the first of these orders.
+  // `wn purge --status` needs a report on the newest purge, and on the last order for its late edits.
   for (const order of new Set([newestPurge(copy.replica), copy.replica.purges.all.at(-1)]))
     if (order !== undefined) await commitReport(copy, order, report);
   const { storage } = copy.replica.ports;

@@ -6,7 +6,6 @@ import { remoteThatShouldDecide } from '../../app/members/decidingPlace.js';
 import { moveOver, type MoveOverResult } from '../../app/members/moveOver.js';
 import type { DeviceOffer } from '../../app/members/ownDevices.js';
 import { serverDevices } from '../../app/group/serverDevices.js';
-import { outdatedText } from '../../app/remotes/formatReaders.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { holderText } from '../../app/rights/holders.js';
@@ -72,7 +71,7 @@ export async function offerToBeginMembers(
   // rely on the device's name.
   const name = options.yes ? undefined : personName(context, repository);
   const isOwnDevice = options.yes ? undefined : ownDeviceQuestion(context);
-  const choices = { name, persons: [], leftOut: [], force: false, isOwnDevice };
+  const choices = { name, persons: [], leftOut: [], isOwnDevice };
   await moveOver(context, repository, { ...options, ...choices, confirm });
   const owner = options.yes ? ownMember(repository.replica)?.name : undefined;
   if (owner !== undefined) {
@@ -122,7 +121,7 @@ function personName({ env }: CommandContext, { replica }: Repository): string | 
 
 /** `persons` are the members that may be devices of one person. `isOffer` is false in `wn member init`. */
 export function renderMemberPlan(
-  { members, others, unfit, upgrades, outdated, unreached }: MoveOverResult,
+  { members, others, unfit, unreached }: MoveOverResult,
   out: TextOutput,
   persons = members,
   isOffer = false,
@@ -148,7 +147,4 @@ export function renderMemberPlan(
     else
       out.prose`if several devices belong to one person, ${isOffer ? `${how}:` : 'say so with'} ${what}`;
   }
-  if (upgrades && isPlain) out.prose('With members, every machine needs wn 0.3 or newer.');
-  else if (upgrades) out.prose('with members, every device and anchor needs wn 0.3 or newer');
-  if (outdated !== undefined) out.prose`${outdatedText(outdated)}`;
 }

@@ -6,7 +6,6 @@ import { EXIT } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
-import { DEFAULT_QUEUE } from '../../jobs/client/load.js';
 import { OutputFollower, readOutput } from '../../jobs/client/logs.js';
 import { waitForJob, type JobExitStatus, type JobWaitOptions } from '../../jobs/client/wait.js';
 import type { CommandContext } from '../context.js';
@@ -40,12 +39,7 @@ export async function waitAndShowOutput(
       await (stdout.isTty ? stdout : context.stderr).write(escaped(text));
     }
   };
-  const leaderRefuses: JobWaitOptions['leaderRefuses'] = async (live) => {
-    const { LeaderLink } = await import('../../jobs/worker/leaderLink.js');
-    // An anchor that can't read a job takes it for one of the default queue.
-    return new LeaderLink(live, DEFAULT_QUEUE, () => undefined).leaderRefuses(name);
-  };
-  const status = await waitForJob(context, repository, name, warn, { onChange, leaderRefuses });
+  const status = await waitForJob(context, repository, name, warn, { onChange });
   // A batch, and `--json` with `--quiet`, print nothing but JSON, even if stderr is joined to it.
   const isOnlyJson = inBatch || (json && quiet);
   if (!isLive && !isOnlyJson && status.exit !== EXIT.done)

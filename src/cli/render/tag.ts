@@ -76,7 +76,7 @@ export function renderServers(rollout: Partial<Rollout>, out: TextOutput, listsA
   if (shown.length < listed.length)
     out.line`  … and ${listed.length - shown.length} more; to list all, add --verbose`;
   if (unreported > 0)
-    out.prose`${countWithNoun(unreported, 'device')} that may only read ${unreported === 1 ? 'has' : 'have'} never reported. A server with an earlier wn isn’t awaited.`;
+    out.prose`${countWithNoun(unreported, 'device')} that may only read ${unreported === 1 ? 'has' : 'have'} never reported.`;
 }
 
 function serverRow(label: string, server: ServerResult): readonly string[] {

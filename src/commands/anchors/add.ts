@@ -1,7 +1,7 @@
 /** Lets a storage or a server's copy decide claims and strong commits, or makes an anchor a voter on them. */
 import { untoldSeedingProblem } from '../../app/remotes/seedingState.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { forceFormatFlag, timeoutFlag } from '../../cli/options/groupFlags.js';
+import { ignoredForceFlag, timeoutFlag } from '../../cli/options/groupFlags.js';
 import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.js';
 import { grantEndText } from '../../app/results/grantEnd.js';
 import { renderAnchorAdded } from '../../cli/render/anchorsScreen.js';
@@ -17,8 +17,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     'workspace was made. Afterwards every device needs that copy as a remote.\n\n' +
     'A Git repository, a bucket or an SFTP folder decides alone, and needs no server. wn first ' +
     'tests that it lets only one of two racing writes through. If a copy decides now, run the ' +
-    'command there. Afterwards every device needs access to the storage, and a version of wn ' +
-    'that knows this feature.\n\n' +
+    'command there. Afterwards every device needs access to the storage.\n\n' +
     'An anchor is a server that runs wn anchor. It receives the workspace’s history, then starts to vote. With three anchors, ' +
     'the group still decides while one of them is away.\n\n' +
     'The copy in which the workspace was made leaves the group ' +
@@ -51,7 +50,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
       description:
         'Declare a second address of the same storage, such as HTTPS beside SSH. Never name a mirror.',
     }),
-    force: forceFormatFlag,
+    force: ignoredForceFlag,
     timeout: timeoutFlag,
   };
   static override readonly examples = [
@@ -69,7 +68,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
 
   protected async execute(): Promise<Outcome<AddAnchorResult>> {
     const group = await this.group();
-    const { timeout, also, force, 'keep-founder': keepFounder } = this.flags;
+    const { timeout, also, 'keep-founder': keepFounder } = this.flags;
     const { voters } = (await group.ledger()).state.configuration;
     this.#hasVotedHere = voters.some(({ device }) => device === group.repository.replica.device);
     const result = await addAnchor(group, {
@@ -77,7 +76,6 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
       url: this.args.url.replace(/^(wn:\/\/.*),$/, '$1'),
       keepFounder,
       also,
-      force,
       timeoutMs: timeout,
     });
     const { replica } = group.repository;
@@ -103,7 +101,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
       out.line`${out.style.bold(remote)} decides claims, strong commits and jobs`;
       return ssh === true
         ? out.line`every device needs it as a remote; while it is away, only ordinary commits go on`
-        : out.line`every device needs access to it, and earlier versions of wn must be updated`;
+        : out.line`every device needs access to it`;
     }
     out.line`${out.style.bold(remote)} votes; voters: ${voters}`;
     if (voters === 1)

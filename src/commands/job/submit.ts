@@ -61,8 +61,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'With --after, HEAD means the sources of that build, and @ the newest. ' +
     'After exit code 0, the worker commits the files at each --output, and deletes the built files that the command has removed. It commits none, and the job fails, ' +
     'if a build of a later state is there, or if one of them is a link, is ignored, looks like a secret, or was changed by a person since that revision. ' +
-    'It also fails if nothing is at an --output. Workers and anchors whose wn lacks --at ' +
-    'don’t run such a job.\n\n' +
+    'It also fails if nothing is at an --output.\n\n' +
     'A script is a JavaScript file such as release.js. Each of its steps is recorded: if its worker ' +
     'dies, another continues after the last one. wn stores the script and its imports with the ' +
     'job, so you can edit them at once.\n\n' +

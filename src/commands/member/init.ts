@@ -4,7 +4,7 @@ import { decidingPlaceText } from '../../app/members/decidingPlace.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { Flags, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
 import { ownDeviceQuestion, renderMemberPlan } from '../../cli/options/beginMembers.js';
-import { forceFormatFlag } from '../../cli/options/groupFlags.js';
+import { ignoredForceFlag } from '../../cli/options/groupFlags.js';
 import { decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.js';
 import { styleFor, TextOutput as Text } from '../../cli/output.js';
 import { namesInProse } from '../../app/results/inWords.js';
@@ -21,9 +21,8 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
     'At a terminal, wn asks which devices are yours. For other people’s, use --person. A person’s devices all get the ' +
     'widest right among them. A ticket with which no person has joined becomes a CI system. Other ' +
     'tickets go on working as they are. Agents and browsers stay with their makers.\n\n' +
-    'Run it on the device that made the workspace, or give --recovery-key. Afterwards every device ' +
-    'and anchor needs this version of wn. You can run it again for devices that have joined with a ' +
-    'ticket since. For the next steps, see wn help members.';
+    'Run it on the device that made the workspace, or give --recovery-key. You can run it again ' +
+    'for devices that have joined with a ticket since. For the next steps, see wn help members.';
   static override readonly flags = {
     name: Flags.string({ helpValue: 'NAME', description: 'Your name. Default: this device’s.' }),
     person: Flags.string({
@@ -38,7 +37,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
     }),
     'dry-run': Flags.boolean({ description: 'Only show the result.' }),
     yes: Flags.boolean({ char: 'y', description: 'Don’t ask.' }),
-    force: forceFormatFlag,
+    force: ignoredForceFlag,
     ...decisionFlags,
   };
   static override readonly examples = [
@@ -47,14 +46,14 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{members: [as in wn member list], others: [as in wn cap list], unfit?, upgrades, outdated?, next?, unreached?: [{name, why}], dryRun?}';
+    '{members: [as in wn member list], others: [as in wn cap list], unfit?, upgrades, next?, unreached?: [{name, why}], dryRun?}';
 
   #wasShown = false;
 
   protected async execute(): Promise<MoveOverResult> {
-    const { name, person: persons = [], 'leave-out': leftOut = [], yes, force } = this.flags;
+    const { name, person: persons = [], 'leave-out': leftOut = [], yes } = this.flags;
     const confirm = async (preview: MoveOverResult): Promise<boolean> => yes || this.ask(preview);
-    const options = { ...decisionOptionsOf(this.flags), name, persons, leftOut, force, confirm };
+    const options = { ...decisionOptionsOf(this.flags), name, persons, leftOut, confirm };
     const asks = this.context.interactive && !yes && !this.flags['dry-run'];
     const isOwnDevice = asks ? ownDeviceQuestion(this.context) : undefined;
     return moveOver(this.context, await this.repository(), { ...options, isOwnDevice });

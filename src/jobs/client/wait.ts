@@ -119,15 +119,10 @@ export interface JobExitStatus {
 export interface JobWaitOptions {
   /** Called whenever output may have arrived. */
   readonly onChange: (found: LoadedJob) => Promise<void>;
-  /** Asks the leading anchor whether it refuses the job. */
-  readonly leaderRefuses: (live: LiveWorkspace) => Promise<boolean>;
 }
 
-const OLD_ANCHOR = say`the leading anchor has an older wn, which offers no job with --at; update it, and the job starts: ${wn('help', ['update'])}`;
-
 function noWorkerText(job: Job): UserText {
-  const old = job.at === null ? '' : ', and one whose wn lacks --at never will';
-  return say`no worker has taken it yet${old}; start one on a machine of the workspace: ${workerCommandFor(job)}`;
+  return say`no worker has taken it yet; start one on a machine of the workspace: ${workerCommandFor(job)}`;
 }
 
 /**
@@ -139,13 +134,13 @@ export async function waitForJob(
   repository: Repository,
   name: string,
   warn: Warn,
-  { onChange, leaderRefuses }: JobWaitOptions,
+  { onChange }: JobWaitOptions,
 ): Promise<JobExitStatus> {
   const { replica } = repository;
   const { clock } = context;
   let hintMs = clock.monotonicMs() + NO_WORKER_HINT_MS;
   const problems = new ProblemDeduplicator();
-  const ended = await watchJob(context, repository, name, warn, async (found, live) => {
+  const ended = await watchJob(context, repository, name, warn, async (found) => {
     const { job, refusal } = found;
     await onChange(found);
     if (refusal === null) problems.clear(name);
@@ -154,12 +149,7 @@ export async function waitForJob(
     if (clock.monotonicMs() > hintMs) {
       hintMs = Infinity;
       const { waits } = jobStatusByName(replica, name, clock.wallMs());
-      const isAnchorOld = job.at !== null && refusal === null && (await leaderRefuses(live));
-      const why = isAnchorOld
-        ? OLD_ANCHOR
-        : waits === undefined
-          ? noWorkerText(job)
-          : `queued (${waits})`;
+      const why = waits === undefined ? noWorkerText(job) : `queued (${waits})`;
       if (refusal === null) await warn(say`${name}: ${why}`);
     }
     return refusal === null && isFinished(job);

@@ -1,6 +1,6 @@
 /**
  * Keeps a worker connected to the anchor that leads its group, so that the anchor hands out the
- * jobs. If there is no such anchor, or it is too old for that, the worker follows the log and
+ * jobs. If there is no such anchor, or it refuses, the worker follows the log and
  * chooses jobs by itself.
  */
 import { withoutQuestions } from '../../app/workspace/context.js';
@@ -20,7 +20,6 @@ import { openLedger } from '../../app/workspace/ledger.js';
 import { LeaderConnection } from './leaderConnection.js';
 
 const CONNECT_MS = 5_000;
-const REFUSALS_MS = 1_000;
 /** A worker that starts during an election waits this long for its end. */
 const ELECTION_MS = 3_000;
 /**
@@ -89,16 +88,6 @@ export class LeaderLink {
     throw new WnError('no_quorum', `the consensus group can’t be reached: ${why}`);
   }
 
-  /** For a process that is no worker: true if the leader says that no worker may run this job. */
-  async leaderRefuses(job: string): Promise<boolean> {
-    const [connection] = await this.firstLeader(await this.anchors());
-    if (connection === null) return false;
-    // The refusals follow the first message.
-    await sleep(this.live.context.clock, REFUSALS_MS, this.live.signal);
-    connection.close();
-    return connection.refusals.some(({ name }) => name === job);
-  }
-
   /** Returns the time until the next attempt. */
   private async connectIfLost(): Promise<number | undefined> {
     if (this.connection !== null) return undefined;
@@ -122,7 +111,7 @@ export class LeaderLink {
     if (anchors.length > 0 && !isRefused && isPatient)
       return backOffMs(REDIAL_BACK_OFF, ++this.failures, rng);
     if (this.isActive) this.setActive(false);
-    // An older anchor logs each refusal. If only a follower refused, a new leader comes sooner.
+    // An anchor logs each refusal. If only a follower refused, a new leader comes sooner.
     return isRefused && faults.length === anchors.length ? LOOK_AFTER_REFUSAL_MS : LOOK_AGAIN_MS;
   }
 

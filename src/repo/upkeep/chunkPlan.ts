@@ -25,8 +25,6 @@ const FREED_BYTES_MIN = LARGE_FILE_BYTES;
 export interface DeclinedChunks {
   /** One chunk of each large file, and all chunks of small files. */
   readonly samples: readonly string[];
-  /** The large files. */
-  readonly nodes: readonly NodeId[];
   readonly quotaBytes: number | null;
 }
 
@@ -107,15 +105,14 @@ class ChunkPlan {
     let usedBytes = chosen.size * CHUNK_BYTES_MAX * factor;
     let missingBytes = small.length * CHUNK_BYTES_MAX + unlistedBytes;
     let usesLargeRoom = small.length > FEW_CHUNKS_MAX && fitting > 0;
-    const [samples, nodes] = [[] as string[], new Set<NodeId>()];
-    for (const { node, ref, hashes, bytesPerChunk } of versions) {
+    const samples: string[] = [];
+    for (const { ref, hashes, bytesPerChunk } of versions) {
       const needed = hashes.filter((hash) => !chosen.has(hash));
       const bytes = needed.length * bytesPerChunk;
       missingBytes += bytes;
       if (needed[0] === undefined) continue;
       if (usedBytes + bytes * factor > roomFor(room, ref.size)) {
         samples.push(needed[0]);
-        nodes.add(node);
         continue;
       }
       usedBytes += bytes * factor;
@@ -123,11 +120,7 @@ class ChunkPlan {
       for (const hash of needed) chosen.add(hash);
     }
     const { quotaBytes } = room;
-    this.declined = {
-      samples: samples.concat(small.slice(fitting)),
-      nodes: [...nodes],
-      quotaBytes,
-    };
+    this.declined = { samples: samples.concat(small.slice(fitting)), quotaBytes };
     this.chosen = [...chosen];
     this.missingBytes = missingBytes;
     this.usesLargeRoom = usesLargeRoom;

@@ -6,7 +6,7 @@
  *   answerer                       HELLO own, WANT_REPORTS, REPORTS, HAVE END          own, if changed
  *
  * `own` is a server's signed report, and FILES with the paths that a copy couldn't write. FILES goes
- * only to the peer, and is all that earlier versions know. A side without trouble sends no FILES.
+ * only to the peer. A side without trouble sends no FILES.
  */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
@@ -14,7 +14,6 @@ import type { Clock } from '../../core/ports.js';
 import {
   decodeMessage,
   encodeMessage,
-  FIRST_VERSION_WITH_REPORTS,
   HELD_REPORTS_MAX,
   REPORTS_PER_MESSAGE_MAX,
   type MessageOf,
@@ -28,8 +27,6 @@ export type WantedReports = MessageOf<'wantReports'>['wanted'];
 
 /** A server that stays connected repeats its report this often, so that it doesn't count as silent. */
 const REPEAT_MS = 15_000;
-/** Early versions take each FILES for an unknown message, and allow only so many of those. */
-const UNANSWERED_FILES_MAX = 8;
 const STRANGERS_MAX = 1_024;
 
 /** What a copy says about itself. */
@@ -53,7 +50,6 @@ export interface ReportExchangeConfig {
 
 export interface ReportPeer {
   readonly device: DeviceId;
-  readonly version: number;
   readonly follows: boolean;
 }
 
@@ -67,8 +63,6 @@ export class ReportExchange {
   told: OwnDelivery = { report: null, files: null };
   private peer: ReportPeer | null = null;
   private toldMs = -Infinity;
-  private filesLeft = UNANSWERED_FILES_MAX;
-  private hasSentFiles = false;
   private hasAnswered = false;
   private hasSeenForgery = false;
   /** Reports whose devices the commits of this session may yet introduce. */
@@ -79,9 +73,9 @@ export class ReportExchange {
 
   constructor(private readonly config: ReportExchangeConfig) {}
 
-  /** False for an earlier version, and until the peer is admitted. */
-  get peerKnowsReports(): boolean {
-    return (this.peer?.version ?? 0) >= FIRST_VERSION_WITH_REPORTS;
+  /** False until the peer is admitted, and for a peer that hasn't proven its right. */
+  get hasBegun(): boolean {
+    return this.peer !== null;
   }
 
   /** The tags in reports that wait for the commit which gives their device a right. Not verified. */
@@ -92,7 +86,7 @@ export class ReportExchange {
     });
   }
 
-  /** The dialler sends this before it knows the peer's version. Earlier versions ignore it. */
+  /** The dialler sends this with its greeting. */
   async question(): Promise<readonly Uint8Array[]> {
     const { wanted, store } = this.config;
     if (wanted === null) return [];
@@ -111,10 +105,9 @@ export class ReportExchange {
   /** The first frames for an admitted peer. */
   async begin(peer: ReportPeer): Promise<readonly Uint8Array[]> {
     this.peer = peer;
-    const asks = !this.config.isDialler && this.peerKnowsReports;
+    const asks = !this.config.isDialler;
     // A server that was restored, and whose clock is behind, learns which serial it has to beat.
-    if (this.peerKnowsReports)
-      for (const held of this.config.store.ofDevice(peer.device)) this.queue(held);
+    for (const held of this.config.store.ofDevice(peer.device)) this.queue(held);
     const returned = this.queuedFrames();
     return [...returned, ...(await this.ownNews()), ...(asks ? await this.question() : [])];
   }
@@ -124,7 +117,7 @@ export class ReportExchange {
     if (this.peer === null || this.config.own === undefined) return [];
     const { report, files } = await this.config.own();
     const frames: Uint8Array[] = [];
-    if (JSON.stringify(files) !== JSON.stringify(this.told.files) && this.filesLeft > 0)
+    if (JSON.stringify(files) !== JSON.stringify(this.told.files))
       frames.push(this.filesFrame(files));
     const isNew = (report?.serial ?? -1) > (this.told.report?.serial ?? -1);
     if (isNew) this.told = { ...this.told, report };
@@ -141,7 +134,10 @@ export class ReportExchange {
   /** Returns the answers. `wake` is called whenever `nextFrame` has more from then on. */
   async take(message: ReportMessage, wake: () => void): Promise<readonly Uint8Array[]> {
     if (this.peer === null) return [];
-    if (message.type === 'files') return this.takeFiles(message);
+    if (message.type === 'files') {
+      this.takeFiles(message);
+      return [];
+    }
     if (message.type === 'wantReports') return this.answer(message, wake);
     const from = { from: this.peer.device, isFromCaller: !this.config.isDialler };
     for (const each of message.reports) this.takeReport({ ...each, ...from });
@@ -180,25 +176,19 @@ export class ReportExchange {
     const { report } = this.told;
     const nowMs = this.config.clock.monotonicMs();
     const isDue = isNew || nowMs - this.toldMs >= REPEAT_MS;
-    if (report === null || !this.peerKnowsReports || !isDue) return [];
+    if (report === null || !isDue) return [];
     this.toldMs = nowMs;
     return [encodeMessage({ type: 'reports', reports: [{ bytes: report.bytes, ageMs: 0 }] })];
   }
 
   private filesFrame(files: FileTrouble | null): Uint8Array {
     this.told = { ...this.told, files };
-    this.hasSentFiles = true;
-    if (!this.peerKnowsReports) this.filesLeft -= 1;
     return encodeMessage({ type: 'files', unwritten: [], total: 0, failure: null, ...files });
   }
 
-  private takeFiles({ unwritten, total, failure }: FileTrouble): readonly Uint8Array[] {
+  private takeFiles({ unwritten, total, failure }: FileTrouble): void {
     this.peerFiles = total === 0 && failure === null ? null : { unwritten, total, failure };
-    this.filesLeft = Infinity;
     this.config.onPeerFiles?.(this.peerFiles);
-    // An earlier version that stays connected stops sending FILES unless it gets one.
-    const needsAnswer = this.peer?.follows === true && !this.peerKnowsReports && !this.hasSentFiles;
-    return needsAnswer ? [this.filesFrame(this.told.files)] : [];
   }
 
   private takeReport(arrived: ArrivedReport): void {

@@ -9,7 +9,7 @@ import type { SyncStoreQueries } from './store.js';
 /** `found` means that the peer met the damage during the session, too late to ask for the data. */
 export type PeerDamage = 'known' | 'found' | 'healed';
 
-/** Earlier versions take each notice for an unknown message, and allow only so many of those. */
+/** Notices take no credit, so this bounds what a session sends if the state keeps changing. */
 const NOTICES_MAX = 4;
 
 export class DamageNotices {

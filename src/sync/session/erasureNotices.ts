@@ -7,7 +7,7 @@ import { sendMessage, type SyncEffect } from './effects.js';
 import type { MessageOf } from './frames.js';
 import type { SyncStoreQueries } from './store.js';
 
-/** Earlier versions take each notice for an unknown message, and allow only so many of those. */
+/** Notices take no credit, so this bounds what a session sends if the state keeps changing. */
 const NOTICES_MAX = 5;
 
 export class ErasureNotices {

@@ -79,9 +79,7 @@ import type { WorkspaceId } from '../../core/model/ids.js';
 import {
   CHUNK_BYTES_MAX,
   FRAME_BYTES_MAX,
-  SYNC_CHUNK_CREDIT_BYTES,
   SYNC_CREDENTIAL_BYTES_MAX,
-  SYNC_CREDIT_BYTES,
   SYNC_HEADS_PER_PAGE,
   SYNC_MESSAGE_BYTES_MAX,
   SYNC_MESSAGE_ITEMS_MAX,
@@ -98,27 +96,8 @@ import { decodeSuccessions, encodeSuccessions } from '../../core/model/successio
 import { EPOCH_BYTES, LOG_HEADS_CODEC, logKey, countHeads, type LogHeads } from './have.js';
 import type { CommitRun } from './store.js';
 
-/**
- * Changes by version:
- * - 2 allows more credit once chunks are requested, and 3 twice as much.
- * - 4 supports groups that were recovered, and 5 those in which a storage has decided.
- * - 7 paces chunks, and allows a WANT while another is open. Anchors pass chunks on to each other.
- * - 8 promises to read format 4. Commits are announced, and an anchor answers for the others.
- * - 9 carries the reports of servers.
- */
-export const SYNC_VERSIONS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
-export const FIRST_VERSION_WITH_RECOVERY = 4;
-export const FIRST_VERSION_WITH_MOVES = 5;
-export const FIRST_VERSION_WITH_PURGES = 6;
-export const FIRST_VERSION_WITH_PACING = 7;
-export const FIRST_VERSION_FOR_TEAMS = 8;
-export const FIRST_VERSION_WITH_REPORTS = 9;
-
-/** Returns the largest credit in a protocol version. */
-export function creditMax(version: number): number {
-  if (version < 2) return SYNC_CREDIT_BYTES;
-  return version < 3 ? SYNC_CHUNK_CREDIT_BYTES / 2 : SYNC_CHUNK_CREDIT_BYTES;
-}
+/** Releases from 0.6.0 on speak version 9. An older peer is refused (`hello.ts`). */
+export const SYNC_VERSIONS: readonly number[] = [9];
 
 export const NONCE_BYTES = 16;
 const HASH_BYTES = 32;

@@ -6,17 +6,9 @@ import { wn } from '../../core/hints/commandLine.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { SYNC_CREDENTIAL_BYTES_MAX } from '../../core/limits.js';
 import { assert, WnError } from '../../core/errors.js';
-import { FORMAT_FOR_TEAMS, FORMAT_WITH_MOVES, FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import { say } from '../../core/phrase.js';
-import {
-  ANY_WORKSPACE,
-  FIRST_VERSION_FOR_TEAMS,
-  FIRST_VERSION_WITH_MOVES,
-  FIRST_VERSION_WITH_PACING,
-  FIRST_VERSION_WITH_PURGES,
-  type HelloMessage,
-} from './frames.js';
-import { refusalError, UPDATE_HINT } from './refusal.js';
+import { ANY_WORKSPACE, type HelloMessage } from './frames.js';
+import { noCommonVersionError, refusalError } from './refusal.js';
 import type { SyncStoreQueries } from './store.js';
 
 /** What a greeting needs of a store. A job without a copy has no more than this. */
@@ -93,13 +85,7 @@ export function admitAndPickVersion(
 ): number {
   const { store, peer, expected, versions } = config;
   const common = hello.versions.filter((version) => versions.includes(version));
-  if (common.length === 0) {
-    throw refusalError(
-      'version',
-      `no protocol version in common: ${versions.join(', ')} here`,
-      UPDATE_HINT,
-    );
-  }
+  if (common.length === 0) throw noCommonVersionError(versions, hello.versions);
   const verdict = store.admit(hello.device, hello.credential);
   const meant = [peer, expected].every((device) => device === null || device === hello.device);
   // A member that wants another copy may not know the workspace's id (see `handover.ts`).
@@ -107,12 +93,7 @@ export function admitAndPickVersion(
   if (!meant || !same || !(verdict.ok || verdict.mayBeMember)) throw notAdmittedError();
   if (!verdict.ok) onUnknownMember();
   const version = Math.max(...common);
-  checkPeerReadsFormat(store, version);
-  // Versions 5 and 6 change nothing else, so a device may go back to the program before them.
-  const spoken = Math.min(
-    store.checkpoint(hello.device)?.version ?? 0,
-    FIRST_VERSION_WITH_MOVES - 1,
-  );
+  const spoken = store.checkpoint(hello.device)?.version ?? 0;
   if (version < Math.min(spoken, Math.max(...versions))) {
     throw refusalError(
       'version',
@@ -121,35 +102,4 @@ export function admitAndPickVersion(
     );
   }
   return version;
-}
-
-/** For each format, newest first: the protocol version that promises to read it, and its cause. */
-const FORMAT_NEEDS = [
-  [FORMAT_FOR_TEAMS, FIRST_VERSION_FOR_TEAMS, 'this workspace was upgraded to format 4'],
-  [FORMAT_WITH_PURGES, FIRST_VERSION_WITH_PURGES, 'files were purged in this workspace'],
-  [
-    FORMAT_WITH_MOVES,
-    FIRST_VERSION_WITH_MOVES,
-    'a storage decides or has decided in this workspace',
-  ],
-] as const;
-
-/** The first version of the protocol whose programs read this format. */
-export function protocolForFormat(format: number): number {
-  return FORMAT_NEEDS.find(([since]) => format >= since)?.[1] ?? 1;
-}
-
-/** Throws `version` if a peer with this version of the protocol can't read the workspace. */
-export function checkPeerReadsFormat(store: Pick<GreetingStore, 'strong'>, version: number): void {
-  if (version >= FIRST_VERSION_FOR_TEAMS) return;
-  const format = store.strong?.format?.() ?? 1;
-  for (const [since, needed, cause] of FORMAT_NEEDS) {
-    if (format >= since && version < needed)
-      throw refusalError('version', `${cause}, which needs a newer wn`, UPDATE_HINT);
-  }
-}
-
-/** Version 0.1.0 sends no ABOUT, but it is the only one that doesn't offer protocol 7. */
-export function programOfHello(hello: HelloMessage | undefined): string | null {
-  return hello?.versions.every((version) => version < FIRST_VERSION_WITH_PACING) ? '0.1.0' : null;
 }

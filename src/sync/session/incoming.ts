@@ -10,6 +10,7 @@ import {
   PENDING_COMMITS_MAX,
   SYNC_ABSENT_BLOBS_MAX,
   SYNC_BLOBS_REQUESTED_AGAIN_MAX,
+  SYNC_CHUNK_CREDIT_BYTES,
   SYNC_CREDIT_BYTES,
   SYNC_CREDIT_STEP_BYTES,
   SYNC_REFUSED_NAMED_MAX,
@@ -44,8 +45,6 @@ export interface IncomingConfig {
   readonly receiving: boolean;
   /** If false, chunks are fetched only when needed. */
   readonly wantsBlobs: boolean;
-  /** Largest credit for the peer. See `widen`. */
-  readonly creditMax: number;
   readonly isInProcess?: boolean | undefined;
   /** If true, the peer gets no receipt. */
   readonly isDryRun?: boolean | undefined;
@@ -153,7 +152,6 @@ export class IncomingStream {
       this.owed += bytes;
       return;
     }
-    if (this.config.room?.isProbed(blob.hash) === true) throw this.config.room.refusal();
     this.chunks.push({ hash: blob.hash, bytes: blob.bytes });
     this.chunksWaiting += bytes;
   }
@@ -335,14 +333,11 @@ export class IncomingStream {
     const wanted = nothingDue ? [] : this.wants();
     // No new commit can travel until the exchange is over.
     this.hasPostponed = this.config.interleaves === true && wanted.length > FEW_CHUNKS;
-    const { room, isReliedOn, isDryRun } = this.config;
     const isThrough = wanted.length === 0 || this.hasPostponed;
     const notice = nothingDue || !(isThrough || this.isDeclining) ? [] : this.noteRoom();
-    const probe = isThrough && isReliedOn === true ? room?.takeProbe() : undefined;
-    const next = isThrough ? (probe ?? []) : wanted;
-    if (next.length > 0) return [...notice, ...this.ask(next)];
+    if (!isThrough) return [...notice, ...this.ask(wanted)];
     this.done = true;
-    if (nothingDue || isDryRun === true) return [];
+    if (nothingDue || this.config.isDryRun === true) return [];
     const done = sendMessage({
       type: 'done',
       commits: this.receivedCommits,
@@ -393,7 +388,7 @@ export class IncomingStream {
    * batch of its commits rewrites pages all over the index.
    */
   private widen(): readonly SyncEffect[] {
-    const bytes = this.config.creditMax - this.credit;
+    const bytes = SYNC_CHUNK_CREDIT_BYTES - this.credit;
     if (bytes === 0) return [];
     this.window += bytes;
     this.credit += bytes;

@@ -13,9 +13,8 @@
  */
 import { WnError } from '../../core/errors.js';
 import { sendMessage, sends, type SyncEffect, type SyncOutcome } from './effects.js';
-import { creditMax, type SyncMessage } from './frames.js';
+import type { SyncMessage } from './frames.js';
 import { logKey, type LogHeads } from './have.js';
-import { checkPeerReadsFormat } from './hello.js';
 import type { IncomingStream } from './incoming.js';
 import type { AdmittedPeer } from './handshake.js';
 import type { OutgoingStream } from './outgoing.js';
@@ -175,7 +174,7 @@ export class FollowPhase {
       case 'confirm':
         return this.confirmations.take(message);
       case 'credit':
-        return out.grant(message.bytes, creditMax(this.config.peer.version));
+        return out.grant(message.bytes);
       case 'want':
         this.upload?.noteWant(message.hashes, (hash) => this.config.store.holdsBlob(hash));
         this.isUploadNews ||= this.upload?.isEmpty === false;
@@ -289,7 +288,6 @@ export class FollowPhase {
     // error may name the reason, since the peer was admitted before.
     if (!store.admit(device, credential).ok) throw refusalError('denied', RIGHT_ENDED);
     if (store.forks?.stage !== this.config.repairStage) throw refusalError('later', REPAIRING_TEXT);
-    checkPeerReadsFormat(store, peer.version);
     if (store.knownDamage?.stage !== this.config.damageStage) throw refusalError('later', HEALING);
     if (!out.drained) return false;
     this.hasNews = false;

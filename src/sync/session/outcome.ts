@@ -8,7 +8,6 @@ import type { SyncOutcome } from './effects.js';
 import type { DoneMessage } from './frames.js';
 import type { Handshake } from './handshake.js';
 import { logKey, mergeVectors, vectorEntries, withoutLogs } from './have.js';
-import { programOfHello } from './hello.js';
 import type { IncomingStream } from './incoming.js';
 import type { FollowPhase } from './live.js';
 import type { OutgoingStream } from './outgoing.js';
@@ -53,7 +52,6 @@ const NOTHING_RECEIVED = {
 export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutcome {
   const { opening, out, incoming = NOTHING_RECEIVED, damage, said } = facts;
   const { compared, peer } = opening;
-  const peerProgram = said.program ?? programOfHello(peer?.hello);
   const absent = [...(facts.chunks?.absentHashes ?? [])];
   const forks = (compared?.forks.length ?? 0) + incoming.forksProven;
   const waiting = error === null ? facts.waits.heldByPeer : 0;
@@ -75,7 +73,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     ...(said.keepsAll && { keepsAllVersions: true }),
     ...(absent.length > 0 && { peerLacksChunks: absent }),
     ...(said.awaitsChunks && { peerAwaitsChunks: true }),
-    ...(peerProgram !== null && { peerProgram }),
+    ...(said.program !== null && { peerProgram: said.program }),
     // Forked logs are sent as missing, which doesn't mean that the peer lost commits.
     wentBack: forks === 0 && compared?.wentBack === true && damage.ofPeer === null,
     ...(damage.ofPeer !== null && { peerDamage: damage.ofPeer }),

@@ -3,7 +3,7 @@
  * allows. The credit is `SYNC_CREDIT_BYTES` until the peer grants more. Commits go before chunks.
  */
 import { WnError } from '../../core/errors.js';
-import { SYNC_CREDIT_BYTES } from '../../core/limits.js';
+import { SYNC_CHUNK_CREDIT_BYTES, SYNC_CREDIT_BYTES } from '../../core/limits.js';
 import { extendDigest, INITIAL_DIGEST } from './digest.js';
 import type { PackedFrame } from './pack.js';
 import type { ChunkQueue } from './chunkQueue.js';
@@ -31,8 +31,8 @@ export class OutgoingStream {
   }
 
   /** Adds credit. Throws `invalid` if the peer grants more than allowed. */
-  grant(bytes: number, creditMax: number): void {
-    if (bytes === 0 || this.credit + bytes > creditMax) {
+  grant(bytes: number): void {
+    if (bytes === 0 || this.credit + bytes > SYNC_CHUNK_CREDIT_BYTES) {
       throw new WnError('invalid', `credit of ${bytes} bytes beyond what was sent`);
     }
     this.credit += bytes;

@@ -11,14 +11,14 @@ import {
 } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
-import type { MessageOf, RefusalCode } from './frames.js';
+import { SYNC_VERSIONS, type MessageOf, type RefusalCode } from './frames.js';
 
 export const RESUME_HINT = safeAndNext(
   'wn keeps what has arrived',
   'to continue, run the command again',
 );
 
-export const UPDATE_HINT = say`update wn on the side that has the older one (see ${wn('help', ['update'])})`;
+const UPDATE_HINT = say`update wn on the side that has the older one (see ${wn('help', ['update'])})`;
 
 export const REPAIRING_TEXT = 'a device was restored or cloned, so the sync begins again';
 
@@ -39,10 +39,47 @@ export function refusalError(kind: RefusalCode, message: string, hint?: UserText
   return new WnError(CODE[kind] ?? 'unreachable', message, { details: { refusal: kind }, hint });
 }
 
+const PEER_TOO_OLD = 'peer_too_old';
+/** The peer prints this after "the other side ended the session", and adds a hint of its own. */
+const TOO_OLD_TEXT_FOR_PEER = 'your wn is too old, so update it on your machine; your data is safe';
+/** Every release refuses with these words, followed by its versions of the protocol. */
+const NO_COMMON_VERSION_TEXT = 'no protocol version in common: ';
+
+/** For a peer that lacks the oldest protocol of this program, or the mode of a call. */
+export function peerTooOldError(
+  peer = 'the other side',
+  next: UserText = say`update wn there (see ${wn('help', ['update'])})`,
+): WnError {
+  return new WnError('unreachable', `${peer} runs a wn that is too old for this version`, {
+    safe: 'the data on both sides is safe',
+    hint: next,
+    details: { refusal: 'version', reason: PEER_TOO_OLD },
+  });
+}
+
+export function isPeerTooOld(error: unknown): boolean {
+  return error instanceof WnError && error.details['reason'] === PEER_TOO_OLD;
+}
+
+export function noCommonVersionError(ours: readonly number[], theirs: readonly number[]): WnError {
+  if (Math.max(...theirs) < Math.min(...ours)) return peerTooOldError();
+  return refusalError('version', `${NO_COMMON_VERSION_TEXT}${ours.join(', ')} here`, UPDATE_HINT);
+}
+
+/** Creates the error for a greeting that the peer has answered with ERROR. */
+export function refusedGreetingError({ code, text }: MessageOf<'error'>): WnError {
+  // A peer that doesn't know the greeting's mode takes it for a malformed message.
+  if (code === 'protocol') return peerTooOldError();
+  const theirs = text.startsWith(NO_COMMON_VERSION_TEXT) ? text.match(/\d+/g) : null;
+  const isOlder = theirs?.every((version) => Number(version) < Math.min(...SYNC_VERSIONS));
+  return isOlder === true ? peerTooOldError() : refusedByPeerError(code, text);
+}
+
 /** The ERROR message for a refusal made here. Its code is `protocol` for a malformed frame. */
-export function errorMessageOf({ details, message }: WnError): MessageOf<'error'> {
-  const { refusal = 'protocol' } = details;
-  return { type: 'error', code: refusal as RefusalCode, text: message };
+export function errorMessageOf(error: WnError): MessageOf<'error'> {
+  const { refusal = 'protocol' } = error.details;
+  const text = isPeerTooOld(error) ? TOO_OLD_TEXT_FOR_PEER : error.message;
+  return { type: 'error', code: refusal as RefusalCode, text };
 }
 
 /** What an anchor tells all callers while its writes don't end. */

@@ -1,15 +1,10 @@
 /**
  * Tells the peer which chunks this side has no room for, so that the peer doesn't take a finished
  * session for stored files. The rest of the session goes on: it may bring the purge that frees space.
- *
- * An earlier version ignores NO_ROOM. So a side on which the caller relies then asks for some of those
- * chunks. A peer that has understood sends none. If one arrives, the session ends with an error.
  */
 import { equalBytes } from '../../core/bytes.js';
-import type { WnError } from '../../core/errors.js';
 import type { SyncEffect } from './effects.js';
 import { encodeMessage, NO_ROOM_SAMPLES_MAX, type MessageOf } from './frames.js';
-import { noRoomThereText, refusalError } from './refusal.js';
 import type { SyncStoreQueries } from './store.js';
 
 /** Chunks that the peer has no room for. */
@@ -18,8 +13,7 @@ export interface PeerRoom extends Omit<MessageOf<'noRoom'>, 'type'> {
   readonly isHeldHere: boolean;
 }
 
-const PROBED_CHUNKS_MAX = 16;
-/** Earlier versions take each notice for an unknown message, and allow only so many of those. */
+/** Notices take no credit, so this bounds what a session sends if the room keeps changing. */
 const NOTICES_MAX = 256;
 
 export class RoomNotices {
@@ -32,7 +26,6 @@ export class RoomNotices {
   private last: Uint8Array | null = null;
   private left = NOTICES_MAX;
   private readonly askedFor = new Set<string>();
-  private probed: readonly string[] | null = null;
 
   constructor(private readonly store: Pick<SyncStoreQueries, 'declinedBlobs' | 'holdsBlob'>) {}
 
@@ -44,10 +37,7 @@ export class RoomNotices {
     return this.notice(declined?.samples ?? [], declined?.quotaBytes ?? null);
   }
 
-  /**
-   * Tells a peer that only fetches why chunks that it asks for aren't here. Names no other chunks,
-   * because version 0.4 would fail its pull for a chunk that it holds.
-   */
+  /** Tells a peer that only fetches why chunks that it asks for aren't here. Names no other chunks. */
   answer(wanted: readonly string[]): readonly SyncEffect[] {
     const declined = this.store.declinedBlobs?.() ?? null;
     if (declined === null) return [];
@@ -66,24 +56,6 @@ export class RoomNotices {
     return [{ do: 'send', frame }];
   }
 
-  /** The chunks to ask for after the notice. Empty from the second call on. */
-  takeProbe(): readonly string[] {
-    if (!this.isDeclining || this.probed !== null) return [];
-    const samples = new Set(this.store.declinedBlobs?.()?.samples.slice(0, PROBED_CHUNKS_MAX));
-    return (this.probed = [...samples]);
-  }
-
-  isProbed(hash: string): boolean {
-    return this.probed?.includes(hash) === true;
-  }
-
-  /** For a peer that has sent a chunk of the probe. */
-  refusal(): WnError {
-    const { quotaBytes = null, paths = [] } = this.store.declinedBlobs?.() ?? {};
-    const files = paths.length === 0 ? '' : `; it has no room for ${paths.join(', ')}`;
-    return refusalError('failed', noRoomThereText(quotaBytes !== null) + files);
-  }
-
   take({ hashes, quotaBytes }: MessageOf<'noRoom'>): void {
     this.declinedByPeer = new Set(hashes);
     this.lackedByBoth = hashes.filter((hash) => !this.store.holdsBlob(hash));
@@ -91,5 +63,6 @@ export class RoomNotices {
     this.ofPeer = hashes.length === 0 ? null : { hashes, quotaBytes, isHeldHere };
   }
 
+  /** 0.9.0 asks for such chunks to test this side, and ends the session if one arrives. */
   readonly isDeclinedByPeer = (hash: string): boolean => this.declinedByPeer.has(hash);
 }

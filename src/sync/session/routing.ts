@@ -1,12 +1,11 @@
 /**
  * The parts of a session that let a commit travel once: announcements (`fetcher.ts`, `offers.ts`),
- * and an anchor that answers for the others (`vouching.ts`). A peer before version 8 ignores the
- * questions, and sends everything.
+ * and an anchor that answers for the others (`vouching.ts`).
  */
 import { ANNOUNCE_ALL, type CommitSources } from './commitSources.js';
 import type { SyncEffect } from './effects.js';
 import { CommitFetcher, type FetcherPorts } from './fetcher.js';
-import { encodeMessage, FIRST_VERSION_FOR_TEAMS, type MessageOf } from './frames.js';
+import { encodeMessage, type MessageOf } from './frames.js';
 import type { AdmittedPeer, HandshakeConfig, VectorComparison } from './handshake.js';
 import { vectorCovers, type HeadsVector } from './have.js';
 import type { IncomingStream } from './incoming.js';
@@ -52,7 +51,6 @@ export class CommitRouting {
   /** Returns what the answering side sends after its HELLO. */
   admit(peer: AdmittedPeer, incoming: IncomingStream): readonly Uint8Array[] {
     const { store, fetching, mode } = this.config;
-    if (peer.version < FIRST_VERSION_FOR_TEAMS) return [];
     this.vouches.expectAnswer();
     if (fetching === undefined || !this.wantsOffers(peer.hello.mode)) return [];
     this.fetcher = new CommitFetcher(peer.hello.device, store, incoming, fetching);

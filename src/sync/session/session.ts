@@ -21,9 +21,6 @@ import { digestWithGreetings } from './digest.js';
 import { sendMessage, sends, type SyncEffect, type SyncEvent } from './effects.js';
 import {
   decodeMessage,
-  creditMax,
-  FIRST_VERSION_FOR_TEAMS,
-  FIRST_VERSION_WITH_PACING,
   isChannelPurpose,
   encodeMessage,
   type DoneMessage,
@@ -51,6 +48,7 @@ import {
   NO_GREETING_TEXT,
   refusalError,
   refusedByPeerError,
+  refusedGreetingError,
   RESUME_HINT,
   storeFailedError,
   withoutLocalDetails,
@@ -127,17 +125,8 @@ export class SyncSession {
     return this.live !== null;
   }
 
-  /** True if the peer confirms the bytes of chunks, and knows the other messages of that version. */
-  get isPaced(): boolean {
-    return (this.version ?? 0) >= FIRST_VERSION_WITH_PACING;
-  }
-
   get peer(): AdmittedPeer | null {
     return this.halves?.peer ?? null;
-  }
-
-  get version(): number | undefined {
-    return this.opening.peer?.version;
   }
 
   /** True while another session fetches commits that this one's peer has offered. */
@@ -242,6 +231,8 @@ export class SyncSession {
     const bytesMax = this.admitted ? SYNC_FRAME_BYTES_MAX : SYNC_UNPROVEN_FRAME_BYTES;
     const message = decodeMessage(frame, bytesMax);
     if (message?.type === 'error') {
+      if (!this.admitted && this.config.mode !== 'answer')
+        return this.salvage(refusedGreetingError(message));
       // An `interrupted` from a side that follows or probes is its normal way to leave.
       const isProbe =
         this.config.mode === 'answer' && this.admitted && this.opening.compared === null;
@@ -281,12 +272,10 @@ export class SyncSession {
     const { peer } = this.opening;
     assert(peer !== null, 'the peer must be known once its greeting is accepted');
     const { store, about, mode, downloads, uploads } = this.config;
-    const { isPaced } = this;
     const follows = hello.mode === 'follow';
     // A caller that leaves after DONE relies on this side to have its chunks, unless it gets AWAITED.
     const isReliedOn = mode === 'answer' && !follows;
-    const sharesUploads = isPaced && !store.keepsAllVersions && store.isAnchor?.(hello.device);
-    this.strong.setPeerVersion(peer.version);
+    const sharesUploads = !store.keepsAllVersions && store.isAnchor?.(hello.device);
     if (peer.isUnproven) this.strong.withhold();
     this.halves = {
       peer,
@@ -297,12 +286,11 @@ export class SyncSession {
       ),
       incoming: new IncomingStream({
         ...this.config,
-        share: isReliedOn && !isPaced ? undefined : downloads,
+        share: downloads,
         isReliedOn,
         room: this.room,
-        interleaves: follows && isPaced,
+        interleaves: follows,
         receiving: peer.receiving,
-        creditMax: creditMax(peer.version),
         strong: this.strong,
       }),
     };
@@ -328,7 +316,7 @@ export class SyncSession {
         return this.advance();
       }
       case 'announce':
-        if (halves.peer.version >= FIRST_VERSION_FOR_TEAMS) this.routing.peerRule.take(message);
+        this.routing.peerRule.take(message);
         return this.live === null ? [] : this.advance();
       case 'spread':
       case 'vouch':
@@ -361,7 +349,7 @@ export class SyncSession {
         return this.advance();
       }
       case 'credit':
-        this.out.grant(message.bytes, creditMax(peer.version));
+        this.out.grant(message.bytes);
         return this.advance();
       case 'end':
         if (this.opening.compared === null)
@@ -496,8 +484,7 @@ export class SyncSession {
       disputed: disputedLogs(this.facts),
       repairStage: this.repairStage,
       damageStage: this.damage.stage,
-      followsUpload:
-        this.config.followsUpload === true && halves.peer.version >= FIRST_VERSION_FOR_TEAMS,
+      followsUpload: this.config.followsUpload === true,
       ...this.routing.forFollowing(halves.peer),
     });
     return [

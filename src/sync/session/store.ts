@@ -74,7 +74,7 @@ export interface StrongLogStore {
 }
 
 export interface SyncStoreQueries {
-  /** Missing if there is no strong log, as with older versions. */
+  /** Missing if there is no strong log. */
   readonly strong?: StrongLogStore | undefined;
   readonly workspace: WorkspaceId;
   readonly device: DeviceId;
@@ -132,8 +132,8 @@ export interface SyncStoreQueries {
   smallBlobsWanted?(): readonly string[];
   /** Like `blobsWanted`, without the chunks for which there is no room. Null if all fit. */
   blobsThatFit?(limit: number): readonly string[] | null;
-  /** The wanted chunks for which there is no room, with a few of their files. Null if all fit. */
-  declinedBlobs?(): (DeclinedChunks & { readonly paths: readonly string[] }) | null;
+  /** The wanted chunks for which there is no room. Null if all fit. */
+  declinedBlobs?(): DeclinedChunks | null;
   /** The result may be part of `buffer`. */
   readBlob(hash: string, buffer?: Uint8Array): Uint8Array | null;
   holdsBlob(hash: string): boolean;

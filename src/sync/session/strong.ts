@@ -22,7 +22,7 @@ import {
   type SyncEffect,
   type SyncEvent,
 } from './effects.js';
-import { FIRST_VERSION_WITH_RECOVERY, isBranchMessage, type StrongLogMessage } from './frames.js';
+import { isBranchMessage, type StrongLogMessage } from './frames.js';
 import { notAdmittedError } from './hello.js';
 import type { StrongLogStore } from './store.js';
 import { encodeRecordFrames, StrongRecordAssembler } from './strongRecords.js';
@@ -98,7 +98,7 @@ export class StrongLogTransfer {
   private isWithheld = false;
   private branches: BranchExchange | null;
 
-  constructor(private store: StrongLogStore | undefined) {
+  constructor(private readonly store: StrongLogStore | undefined) {
     this.firstIndex = store?.index() ?? null;
     this.branches = store?.forks ? new BranchExchange(store.forks) : null;
   }
@@ -106,13 +106,6 @@ export class StrongLogTransfer {
   /** Not null if this side has proof that the strong log has forked. */
   get forkError(): WnError | null {
     return this.store?.forks?.error() ?? null;
-  }
-
-  /** Disables the exchange if the group was recovered and the peer's version doesn't support that. */
-  setPeerVersion(version: number): void {
-    const isReadable =
-      version >= FIRST_VERSION_WITH_RECOVERY || this.store?.successions().length === 0;
-    if (!isReadable) this.store = undefined;
   }
 
   /** Ends the session instead of sending records. A member that this copy can't place is ahead of it. */

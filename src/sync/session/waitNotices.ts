@@ -33,13 +33,9 @@ export class WaitNotices {
     return this.hasChanged ? this.notice() : [];
   }
 
-  /**
-   * An older peer hangs up after too many unknown messages. So each side answers the first notice,
-   * and a session that follows sends more only after that answer.
-   */
+  /** Also answers the peer's first notice, because 0.9.0 sends no more without that answer. */
   private get isDueLive(): boolean {
-    if (this.lastSent === null) return this.ofPeer !== null || this.hasChanged;
-    return this.ofPeer !== null && this.hasChanged;
+    return this.hasChanged || (this.lastSent === null && this.ofPeer !== null);
   }
 
   /** Call this at each step while following. Tells the follower if `heldByPeer` has changed. */

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { encodeCanonical } from '../../../src/core/encoding/canonical.js';
 import { SYNC_FRAME_BYTES_MAX } from '../../../src/core/limits.js';
-import { FIRST_VERSION_WITH_MOVES } from '../../../src/sync/session/frames.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { MEMORY_MAX, Stage } from './stage.js';
 import { assertMemoryBelow } from '../../support/measured.js';
@@ -104,14 +103,11 @@ describe('an anchor that is told nonsense', function () {
     }
   });
 
-  it('refuses versions that it does not speak, and one below that of the last time', async () => {
+  it('refuses versions that it does not speak', async () => {
     const { mallory, target } = stage;
     const [newer, older] = [await mallory.call(target), await mallory.call(target)];
     await stage.told(async () => newer.hello({ versions: [99] }), /no protocol version in common/);
-    await stage.told(
-      async () => older.hello({ versions: [1] }),
-      new RegExp(`but used ${FIRST_VERSION_WITH_MOVES - 1} before`),
-    );
+    await stage.told(async () => older.hello({ versions: [8] }), /your wn is too old/);
   });
 
   it('refuses a session that it has heard before, word for word', async () => {

@@ -6,7 +6,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { showId } from '../../../src/core/model/ids.js';
-import { FIRST_VERSION_WITH_RECOVERY, SYNC_VERSIONS } from '../../../src/sync/session/frames.js';
+import { SYNC_VERSIONS } from '../../../src/sync/session/frames.js';
 import { expectFollowed } from '../../commands/followHints.js';
 import { Machine, workspaceOfTwo } from '../../commands/machine.js';
 import { startWn } from '../../support/program.js';
@@ -152,8 +152,8 @@ describe('a hint on a served copy', () => {
       await expectFollowed(lap, [
         [`remote add served ${JSON.parse(String(ready)).address}`],
         speak([99]),
-        ['sync served', /update wn on the side that has the older one/, update],
-        speak(all.filter((version) => version < FIRST_VERSION_WITH_RECOVERY)),
+        ['sync served', /update wn there/, update],
+        speak([8]),
         ['sync served', /update wn on the side that has the older one/, update],
       ]);
     } finally {

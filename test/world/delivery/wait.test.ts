@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { needs } from '../../support/needs.js';
 import { noise } from '../../support/noise.js';
 import { snapshot } from '../group/counting.js';
-import { inWorld, loadWorld } from '../load.js';
+import { inWorld } from '../load.js';
 import { CHECK, startSite, verdictOf } from './site.js';
 
 const SHOW = ['--show', 'live', '--wait', '3s'];
@@ -344,33 +344,4 @@ describe('a wait for the servers', () => {
       await desk.ok('sync');
       assert.deepEqual(verdictOf(await job(...SHOW)), [3, 'web failed hook_failed']);
     }));
-
-  it('says at once that it can’t know behind a storage, and still sends the move', () =>
-    inWorld(async (world) => {
-      const { desk, addServer, commit } = await startSite(world, 0);
-      await desk.ok('remote', 'add', 'origin', `file:${join(world.root, 'store')}`);
-      await desk.ok('sync');
-      const web = await addServer('web');
-      await commit('v2');
-      const startMs = world.clock.monotonicMs();
-      const { exit, failure } = await desk.run('tag', '--force', 'live', '--wait', '1h');
-      assert.deepEqual([exit, world.clock.monotonicMs() - startMs < 5_000], [4, true]);
-      assert.match(failure!.message, /no way to know .* a storage carries no reports/);
-      await web.ok('sync');
-      assert.equal(web.read('index.html'), 'v2\n');
-    }));
-
-  it('says at once that it can’t know behind an earlier version', async () => {
-    const earlier = { file: 'sync/session/frames.ts', pattern: '7, 8, 9]', replacement: '7, 8]' };
-    const world = (await loadWorld(earlier))();
-    try {
-      const { desk, addServer } = await startSite(world, 1);
-      await addServer('web');
-      const { exit, failure } = await desk.run('tag', '--show', 'live', '--wait', '1h');
-      assert.equal(exit, 4);
-      assert.match(failure!.message, /no way to know .* an earlier version/);
-    } finally {
-      await world.dispose();
-    }
-  });
 });

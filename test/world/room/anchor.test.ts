@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Json } from '../../commands/machine.js';
-import { inWorld, loadWorld } from '../load.js';
+import { inWorld } from '../load.js';
 import type { SimWorld } from '../world.js';
 import { followPurgeHint, found, hasNoise, invite, MB, noise, outputOf } from './support.js';
 
@@ -186,20 +186,6 @@ describe('an anchor with too little room', () => {
       await world.advance(40_000);
       assert.doesNotMatch(await ann.text('status'), /no room/);
     }));
-
-  it('fails the push of a version that doesn’t know NO_ROOM', async () => {
-    const pattern = 'this.declinedByPeer = new Set(hashes);';
-    const world = (
-      await loadWorld({ file: 'sync/session/roomNotices.ts', pattern, replacement: 'return;' })
-    )();
-    try {
-      const { ann } = await twoWorkspaces(world, { quota: '1MB' });
-      ann.write('a.mp4', noise('a.mp4', 2 * MB));
-      assert.match(await outputOf(ann, 15, 'sync', '-m', 'video'), /no room for a\.mp4.*quota/);
-    } finally {
-      await world.dispose();
-    }
-  });
 
   it('leaves a file to the other anchors, which still get it', () =>
     inWorld(async (world) => {

@@ -25,8 +25,6 @@ function tap(world: SimWorld) {
   const wire = {
     bytes: 0,
     calls: [] as RunnerCall[],
-    /** These get a number that the anchor doesn’t know. */
-    unknown: [] as RunnerCall[],
     change: null as ((call: RunnerCall, answer: Json) => Json) | null,
   };
   const of = world.network.of.bind(world.network);
@@ -41,8 +39,7 @@ function tap(world: SimWorld) {
         wire.bytes += frame.byteLength;
         asked = orNull(() => decodeCall(decodeCanonical(frame.subarray(1))))?.call;
         if (asked) wire.calls.push(asked);
-        if (!asked || !wire.unknown.includes(asked)) return channel.send(frame);
-        return channel.send(Buffer.concat([Uint8Array.of(0), encodeCanonical([999, 1_000, []])]));
+        return channel.send(frame);
       };
       async function* frames(): AsyncGenerator<Uint8Array> {
         for await (const frame of channel.frames()) {
@@ -269,22 +266,6 @@ describe('a job without a copy, at anchors', () => {
         assert.match(failure!.message, /planned something else/);
       }
       assert(!wire.calls.includes('submit'));
-    }));
-
-  it('adds tasks and uses tags in a temporary copy if the anchor doesn’t know those calls', () =>
-    inWorld(async (world) => {
-      const wire = tap(world);
-      const { invite, ok } = await setUp(world, 1);
-      await invite('--act', 'write,strong,execute');
-      wire.unknown = ['planTask', 'planTag', 'showAt', 'readAt', 'listTags'];
-      for (const line of [
-        'new --task a',
-        'tag live',
-        'show live:a.md',
-        'show live:a.md --raw',
-        'tag',
-      ])
-        assert.match((await ok(...line.split(' '))).notices, /earlier version/, line);
     }));
 
   it('goes on with other anchors if one has a full disk', () =>

@@ -10,10 +10,8 @@ import type { Connection } from '../../../node/net/connection.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import type { Replica } from '../../../repo/replica.js';
 import { greetingFrame } from '../../../sync/handover.js';
-import { readJsonCache, writeJsonCache } from '../../../sync/remoteFiles.js';
 import { ReplicaStore } from '../../../sync/replicaStore.js';
 import type { Context } from '../../workspace/context.js';
-import { rethrowIfBug } from '../../../core/errors.js';
 import { showUpLinkAddress } from './address.js';
 import { OutgoingLink } from './outgoingLink.js';
 import { dialUpLink, upLinkAddresses } from './upLinks.js';
@@ -25,9 +23,6 @@ const SILENT_AFTER_MS = 500;
 const SILENT_FOR_MS = 10_000;
 /** The process of `wn up` may be stopped or busy. After this time, the device is dialled too. */
 const UP_HEAD_START_MS = 3_000;
-/** By address, when an earlier version has last refused a link. Each refusal costs a login. */
-const REFUSALS_PATH = 'remotes/no-links';
-const REFUSAL_LASTS_MS = 3_600_000;
 
 export interface LinkTarget {
   readonly url: string;
@@ -73,7 +68,6 @@ export class LinkPool {
   private readonly byUrl = new Map<string, PooledLink>();
   private readonly links = new Set<OutgoingLink>();
   private readonly silentSinceMs = new Map<string, number>();
-  private refusals: Promise<Record<string, number>> | null = null;
 
   constructor(private readonly replica: Replica) {
     void replica.closed.then(() => {
@@ -166,15 +160,12 @@ export class LinkPool {
     const { url } = target;
     const isSingle = options.isSingle === true && this.keeper?.wants(url) !== true;
     if (isSingle && !this.isLinked(url)) return target.dial(options);
-    const refusedMs = (await this.loadRefusals())[url] ?? -Infinity;
-    if (Math.abs(context.clock.wallMs() - refusedMs) < REFUSAL_LASTS_MS)
-      return target.dial(options);
     const known = this.byUrl.get(url);
     const isUsable = known && (known.link?.takesSessions ?? !known.unwanted.signal.aborted);
     const pooled = isUsable ? known : this.dial(context, target, options);
     const link = pooled.link ?? (await waitForLink(context, pooled, options));
     if (!link.takesSessions) return target.dial(options);
-    return link.open((signal) => target.dial({ ...options, signal }));
+    return link.open();
   }
 
   private dial(context: Context, target: LinkTarget, options: DialOptions): PooledLink {
@@ -187,9 +178,6 @@ export class LinkPool {
         this.links.add(link);
         const forgetEnded = link.onEnd(() => (forget(), this.links.delete(link)));
         void this.replica.closed.then(forgetEnded);
-        void link.answer.then((answer) =>
-          answer === 'unsupported' ? this.noteRefusal(url) : null,
-        );
         if (!unwanted.signal.aborted) return link;
         link.close();
         throw givenUpError();
@@ -211,20 +199,6 @@ export class LinkPool {
     if (kept !== null) return kept;
     const hello = greetingFrame('sessions', new ReplicaStore(this.replica), rng);
     return new OutgoingLink(await target.dial(options), hello, clock, keeper?.idleMs ?? linkIdleMs);
-  }
-
-  private loadRefusals(): Promise<Record<string, number>> {
-    const { storage } = this.replica.ports;
-    return (this.refusals ??= readJsonCache<Record<string, number>>(storage, REFUSALS_PATH).then(
-      (stored) => ({ ...stored }),
-      () => ({}),
-    ));
-  }
-
-  private async noteRefusal(url: string): Promise<void> {
-    const { storage, clock } = this.replica.ports;
-    const refusals = Object.assign(await this.loadRefusals(), { [url]: clock.wallMs() });
-    await writeJsonCache(storage, REFUSALS_PATH, refusals).catch(rethrowIfBug);
   }
 }
 

@@ -5,15 +5,10 @@ import { copyDatabase } from '../offline/copyDatabase.js';
 import { prunePictures } from '../offline/pictures.js';
 import { BOARD_PATH } from '../offline/scope.js';
 import { WorkspaceCopy, type CopyState } from '../offline/workspaceCopy.js';
-import {
-  connectionStateStore,
-  fetchApi,
-  onServerEvent,
-  ServerResponseError,
-} from './connection.js';
+import { connectionStateStore, fetchApi, onServerEvent } from './connection.js';
 import { cardWithPendingEdits, pendingCards } from './pending.js';
 import { pendingEdits } from './queue.js';
-import { installState, uninstallPage } from './install.js';
+import { installState } from './install.js';
 import { Store } from './store.js';
 import { isStorageFullStore, noteIfFull } from './typedStorage.js';
 
@@ -128,11 +123,6 @@ async function refresh(): Promise<void> {
     isPurged = false;
   } catch (error) {
     noteIfFull(error);
-    // An earlier version of wn serves the board now, and has no worker that could replace this page.
-    if (error instanceof ServerResponseError && error.status === 404) {
-      await Promise.all([uninstallPage(), deleteOfflineCopy()]);
-      location.reload();
-    }
   } finally {
     copyState.set(offlineCopy.state);
   }

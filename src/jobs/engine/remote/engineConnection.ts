@@ -47,8 +47,6 @@ export class EngineConnection {
   isOpen = true;
   /** The number of scripts that this engine holds for us. */
   load = 0;
-  /** False for an engine of an earlier version. */
-  takesAttachments = false;
   private readonly messages: MessageStream<MessageToEngine, MessageFromEngine>;
   /** Requests without an answer, the oldest first. */
   private readonly pending = new Map<number, PendingRequest>();
@@ -107,7 +105,6 @@ export class EngineConnection {
       for await (const [message, attachment] of this.messages.received(
         this.options.createScratch,
       )) {
-        if ('alive' in message) this.takesAttachments ||= message.attachments === true;
         this.resolveReady();
         if ('refused' in message) this.refused = message.refused;
         if ('id' in message && this.pending.has(message.id)) {

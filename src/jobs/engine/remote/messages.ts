@@ -3,8 +3,8 @@
  * frames of a channel. The first byte of a frame is 1 for the last frame of a message, otherwise 0.
  *
  * The files of a module don't go through JSON. They are the message's attachment: raw bytes in
- * frames of kind 2 before it. Earlier versions know no attachments, so a side sends one only if the
- * other has said `attachments: true`. All other files are in Base64.
+ * frames of kind 2 before it. All other files are in Base64. Both sides say `attachments: true`,
+ * because 0.9.0 sends none otherwise.
  */
 import { utf8 } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
@@ -65,11 +65,11 @@ export class OutgoingAttachment {
   readonly contents: BytesOrPieces[] = [];
   private size = 0;
 
-  /** If the other side takes no attachments, `add` returns Base64. */
-  constructor(private readonly isAccepted: boolean) {}
+  /** Unless `isRaw`, `add` returns Base64. */
+  constructor(private readonly isRaw: boolean) {}
 
   readonly add = (content: BytesOrPieces): EncodedContent => {
-    if (!this.isAccepted) return toBase64(bytesOf(content));
+    if (!this.isRaw) return toBase64(bytesOf(content));
     this.contents.push(content);
     this.size += content.byteLength;
     return [this.size - content.byteLength, content.byteLength];

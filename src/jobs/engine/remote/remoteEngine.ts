@@ -195,7 +195,7 @@ class RemoteExecution {
       this.connection.load += 1;
       try {
         const start = this.engine.snapshots.withSnapshot({ ...this.start, records: this.records });
-        const files = new OutgoingAttachment(this.isModule && connection.takesAttachments);
+        const files = new OutgoingAttachment(this.isModule);
         const message = {
           id: this.id,
           start: encodeExecutionInput(start, files),

@@ -34,14 +34,13 @@ export async function serveEngine(
 ): Promise<void> {
   const messages = new MessageStream<MessageFromEngine, MessageToEngine>(channel);
   const executions = new Map<number, OpenExecution>();
-  let takesAttachments = false;
   const answer = async (id: number, turn: Promise<ExecutionState>): Promise<void> => {
     const stopHeartbeats: () => void = every(
       clock,
       ENGINE_HEARTBEAT_MS,
       () => void messages.send({ alive: true }).catch(stopHeartbeats),
     );
-    const files = new OutgoingAttachment(takesAttachments);
+    const files = new OutgoingAttachment(true);
     const found = await turn.then(
       (known) => ({ turn: encodeExecutionState(known, files) }),
       (error: unknown) =>
@@ -70,7 +69,6 @@ export async function serveEngine(
       if (!('start' in message)) attachment.close();
       if ('start' in message) {
         const aborting = new AbortController();
-        takesAttachments = message.attachments === true;
         const start = async (): Promise<Execution> =>
           engine.start(decodeExecutionInput(message.start, attachment), aborting.signal);
         const execution = start();
