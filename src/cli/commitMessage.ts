@@ -8,7 +8,7 @@ import { readStdin } from '../app/workspace/input.js';
 import { orNull, WnError, safeAndNext } from '../core/errors.js';
 import { STDIN_BYTES_MAX } from '../core/limits.js';
 import { endingByKey, withTerminal } from '../core/terminal.js';
-import { decodeSettingsFile } from '../core/text/encodings.js';
+import { decodeStrictly } from '../core/text/encodings.js';
 import { sizeText } from '../core/text/sizes.js';
 import { readAtMost } from '../node/disk/readFile.js';
 import { GitConfig } from '../node/storage/git/gitConfig.js';
@@ -21,7 +21,7 @@ const CHANGES_SHOWN = 50;
 const NOT_FOUND = 127;
 
 function cleaned(text: string): string {
-  return text.replace(/\r\n/g, '\n').trim();
+  return text.replace(/\r\n?/g, '\n').trim();
 }
 
 /** `-` is standard input. Throws `usage` and `too_large`. */
@@ -41,7 +41,9 @@ export async function readMessageFile(context: Context, file: string): Promise<s
     if (cause instanceof WnError) throw cause;
     throw new WnError('usage', `wn can’t read the message in ${file}`, { hint, cause });
   }
-  if (bytes !== null) return cleaned(decodeSettingsFile(bytes));
+  const name = file === '-' ? 'standard input' : file;
+  const convert = safeAndNext('nothing was committed', 'convert the message to UTF-8');
+  if (bytes !== null) return cleaned(decodeStrictly(bytes, name, convert));
   throw new WnError('too_large', `${file} is over ${sizeText(STDIN_BYTES_MAX)}`, { hint });
 }
 
@@ -75,6 +77,7 @@ export async function editMessage(
   if (!chosen && (env['TERM'] ?? 'dumb') === 'dumb') return undefined;
   const editor = chosen || 'vi';
   const folder = mkdtempSync(join(tmpdir(), 'wn-message-'));
+  let hasOnlyCopy = false;
   try {
     // Editors know this name, and highlight the file as a commit message.
     const file = join(folder, 'COMMIT_EDITMSG');
@@ -82,7 +85,13 @@ export async function editMessage(
     const run = () => runEditor(context, editor, file);
     const exit = await withTerminal(context, 'program', run, endingByKey);
     if (exit === NOT_FOUND && !chosen) return undefined;
-    const text = exit === 0 ? decodeSettingsFile(readFileSync(file)) : '';
+    hasOnlyCopy = true;
+    const hint = safeAndNext(
+      'nothing was committed, and that file keeps your message',
+      'set your editor to UTF-8, and commit again',
+    );
+    const text = exit === 0 ? decodeStrictly(readFileSync(file), file, hint) : '';
+    hasOnlyCopy = false;
     const message = cleaned(text.replace(/^#.*\r?\n?/gm, ''));
     if (message !== '') return message;
     const why = exit === 0 ? 'the message is empty' : `the editor ${editor} failed`;
@@ -90,7 +99,7 @@ export async function editMessage(
       hint: 'give a message with -m TEXT, or none with --no-edit',
     });
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    if (!hasOnlyCopy) rmSync(folder, { recursive: true, force: true });
   }
 }
 

@@ -1,9 +1,8 @@
 /** Creates a file with fields and a body. */
-import { isUtf8 } from 'node:buffer';
 import { Args, Flags, WnError, type TextOutput } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
-import { readStdin } from '../app/workspace/input.js';
+import { readStdinText } from '../app/workspace/input.js';
 import { createWorknode } from '../tree/commit/edit.js';
 import { withWorkspacePaths } from '../app/tasks/references.js';
 import { isTitleAmongTasks } from '../app/tasks/findTasks.js';
@@ -117,20 +116,13 @@ export default class New extends CommitCommand<typeof New> {
   private async givenBody(): Promise<string> {
     const { body = '', ticket } = this.flags;
     if (body !== '-') return body;
-    const bytes = await readStdin(this.context);
-    if (!isUtf8(bytes)) {
-      const problem = 'standard input is not UTF-8 text';
-      // A job's input is gone with its runner, and nobody reads its warnings.
-      if (ticket !== undefined) {
-        throw new WnError('usage', `${problem}, so the file would be damaged`, {
-          safe: 'nothing was changed',
-          hint: say`convert a text with iconv; for other files, make a copy (${wn('join', ['TICKET', 'DIR'], { as: 'ci' })}), save the file there, and run ${elsewhere(wn('sync', { m: 'MESSAGE' }))}`,
-        });
-      }
-      await this.notice(
-        say`${problem}, so wn replaces some bytes; to keep them all, save the file yourself and run ${wn('commit')}`,
-      );
-    }
-    return Buffer.from(bytes).toString('utf8');
+    const otherwise =
+      ticket === undefined
+        ? say`save the file yourself, and run ${wn('commit')}`
+        : say`make a copy (${wn('join', ['TICKET', 'DIR'], { as: 'ci' })}), save the file there, and run ${elsewhere(wn('sync', { m: 'MESSAGE' }))}`;
+    return readStdinText(
+      this.context,
+      say`convert a text with iconv; for other files, ${otherwise}`,
+    );
   }
 }

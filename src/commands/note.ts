@@ -3,9 +3,8 @@ import { Args, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { tokenFromFlagOrEnv } from '../app/claims/token.js';
 import { noteTask, UNSENT_TEXT, type TaskChanged } from '../app/tasks/changeTasks.js';
 import { taskNamedOrNull } from '../app/tasks/findTasks.js';
-import { readStdin } from '../app/workspace/input.js';
+import { readStdinText } from '../app/workspace/input.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
-import { decodeSettingsFile } from '../core/text/encodings.js';
 import { askingAboutSecrets } from '../app/workspace/secretQuestions.js';
 import { secretFlags } from '../cli/options/commitCommand.js';
 
@@ -44,7 +43,7 @@ export default class Note extends WnCommand<typeof Note, TaskChanged> {
       });
     }
     const [name, given] = rest.length === 0 ? [undefined, first] : [first, rest.join(' ')];
-    const note = given === '-' ? decodeSettingsFile(await readStdin(context)) : given;
+    const note = given === '-' ? (await readStdinText(context)).replace(/\r(?!\n)/g, '\n') : given;
     const choice = {
       name,
       token: tokenFromFlagOrEnv(context, repository, flags.token),

@@ -9,7 +9,7 @@ import { machineMark } from './disk/copyIdentity.js';
 import { ensureFolder, replaceFileAtomically } from './disk/durable.js';
 import { toFileError } from './disk/faults.js';
 import { declareOnlyWriter } from './disk/networkDrives.js';
-import { readSettingsFile } from './disk/readFile.js';
+import { readConfigFile } from './disk/readFile.js';
 import { checkHomeOwner } from './disk/trustedRoot.js';
 import { deviceHomeFolder } from './home.js';
 
@@ -46,9 +46,9 @@ export function applyOnlyWriterSetting(env: Environment): void {
   });
 }
 
-/** A missing or damaged file counts as one without settings. */
+/** A file that is missing or isn't JSON counts as one without settings. */
 function readStored(env: Environment): Readonly<Record<string, unknown>> {
-  return { ...(parseJson(readSettingsFile(join(deviceHomeFolder(env), SETTINGS_FILE))) as object) };
+  return { ...(parseJson(readConfigFile(join(deviceHomeFolder(env), SETTINGS_FILE))) as object) };
 }
 
 /** A null `value` removes the setting. */

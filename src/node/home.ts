@@ -33,6 +33,7 @@ import { nodeRng } from './rng.js';
 import { canBeHome, openTemporaryHome, temporaryHomePath } from './temporaryHome.js';
 import { userAccount } from './userAccount.js';
 import { checkPrivateMode, refuseDiskWithoutPermissions } from './disk/trustedRoot.js';
+import { decodeStrictly } from '../core/text/encodings.js';
 
 export interface NamedDeviceKey extends DeviceKeyPair {
   /** The device's name from `device.json`. By default it is the host name. */
@@ -240,8 +241,8 @@ function readSecret(file: string): string | null {
 }
 
 async function loadOrCreateName(file: string, wanted?: string): Promise<string> {
-  const text = readHomeFile(file);
-  if (text !== null) return parseName(text, file);
+  const bytes = readHomeBytes(file);
+  if (bytes !== null) return parseName(bytes, file);
   const name = cleanDeviceName(wanted ?? hostname());
   try {
     await createFileIfAbsent(file, utf8(`${JSON.stringify({ name })}\n`));
@@ -251,11 +252,11 @@ async function loadOrCreateName(file: string, wanted?: string): Promise<string> 
       return name;
     throw error;
   }
-  return parseName(readHomeFile(file) ?? '', file);
+  return parseName(readHomeBytes(file) ?? new Uint8Array(), file);
 }
 
-function parseName(text: string, file: string): string {
-  const { name } = (parseJson(text.replace(/^\ufeff/, '')) ?? {}) as { name?: unknown };
+function parseName(bytes: Uint8Array, file: string): string {
+  const { name } = (parseJson(decodeStrictly(bytes, file)) ?? {}) as { name?: unknown };
   if (typeof name === 'string' && name !== '' && cleanDeviceName(name) === name) return name;
   throw new WnError('invalid', `'${file}' doesn’t hold a device’s name`, {
     hint: `write {"name": "…"} into it, or remove it and have it named after the machine`,

@@ -11,7 +11,7 @@ import { parseJson } from '../../core/encoding/json.js';
 import { tryOr } from '../../core/errors.js';
 import { ensureFolder, replaceFileAtomically } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
-import { readSettingsFile } from '../../node/disk/readFile.js';
+import { readConfigFile, readRegularFile, readText } from '../../node/disk/readFile.js';
 import { deviceHomeFolder } from '../../node/home.js';
 import type { OwnKeys } from '../../node/ssh/ownKeys.js';
 import type { Context } from '../workspace/context.js';
@@ -111,13 +111,13 @@ export async function storeVariablesFor<Result>(
   install: () => Result | Promise<Result>,
 ): Promise<Result> {
   const file = variablesFile(env, id);
-  const before = readSettingsFile(file);
+  const before = readRegularFile(file, Infinity);
   await storeVariables(env, file);
   try {
     return await install();
   } catch (error) {
     if (before === null) rmSync(file, { force: true });
-    else await writePrivateFile(file, utf8(before));
+    else await writePrivateFile(file, before);
     throw error;
   }
 }
@@ -134,7 +134,7 @@ export async function writePrivateFile(file: string, bytes: Uint8Array): Promise
 
 /** Returns false if the file has this text already. */
 export async function writeIfChanged(file: string, text: string): Promise<boolean> {
-  if (readSettingsFile(file) === text) return false;
+  if (readText(file) === text) return false;
   await writePrivateFile(file, utf8(text));
   return true;
 }
@@ -148,7 +148,7 @@ export function readVariables(file: string): Variables | null {
 }
 
 function readStored(file: string): Variables | null {
-  const stored = parseJson(readSettingsFile(file) ?? '');
+  const stored = parseJson(readConfigFile(file));
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored)) return null;
   const areTexts = Object.values(stored).every((value) => typeof value === 'string');
   const { umask = '000' } = stored as Variables;

@@ -9,7 +9,7 @@ import { orNull, WnError } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { parseDevice, parseId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
 import { parseSshPublicKey } from '../../node/sshPublicKey.js';
-import { decodeSettingsFile } from '../../core/text/encodings.js';
+import { decodeStrictly } from '../../core/text/encodings.js';
 import {
   ANCHOR_BYTES_BURST,
   ANCHOR_BYTES_PER_SECOND,
@@ -126,9 +126,10 @@ function readObject(file: string): object {
   if (size === undefined) return {};
   if (size > ANCHOR_CONFIG_BYTES_MAX) throw bad(file, 'it is too long');
   try {
-    const value: unknown = JSON.parse(decodeSettingsFile(readFileSync(file)));
+    const value: unknown = JSON.parse(decodeStrictly(readFileSync(file), file));
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
   } catch (error) {
+    if (error instanceof WnError) throw error;
     throw bad(file, error instanceof Error ? error.message : 'it is no JSON');
   }
   throw bad(file, 'it is no JSON object');

@@ -4,13 +4,13 @@
 import { existsSync, statSync } from 'node:fs';
 import { STRONG_RECEIPT_BYTES_MAX } from '../../consensus/limits.js';
 import { hasMailedLine, type MailedLineFormat } from '../../core/encoding/mailedLine.js';
-import { WnError } from '../../core/errors.js';
+import { safeAndNext, WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { Context } from './context.js';
 import { STDIN_BYTES_MAX } from '../../core/limits.js';
 import { interruptedError } from './failure.js';
 import { forbidRepeating } from './repeatAction.js';
-import { decodeSettingsFile } from '../../core/text/encodings.js';
+import { decodeSettingsFile, decodeStrictly } from '../../core/text/encodings.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 import { readAtMost } from '../../node/disk/readFile.js';
@@ -113,6 +113,16 @@ export async function readStdin(
   }
   if (context.interruption.signal.aborted) throw interruptedError();
   return Buffer.concat(chunks);
+}
+
+/** As `readStdin`. Also throws `usage` for bytes that aren't text, with `next` as the hint. */
+export async function readStdinText(
+  context: Context,
+  next: UserText = 'convert it to UTF-8, for example with iconv',
+  bytesMax?: number,
+): Promise<string> {
+  const hint = safeAndNext('nothing was changed', next);
+  return decodeStrictly(await readStdin(context, bytesMax), 'standard input', hint);
 }
 
 /** Standard input as it arrives. An interruption ends it. */

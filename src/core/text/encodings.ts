@@ -1,9 +1,10 @@
 /**
  * Reads and writes texts in UTF-16 and in the code pages of older programs. Files in these encodings
- * are stored as bytes, so only a merge and files of settings need this.
+ * are stored as bytes, so only a merge, settings and a command's input need this.
  */
-import { tryOr } from '../errors.js';
+import { tryOr, WnError, type ErrorCode } from '../errors.js';
 import { TEXT_BYTES_MAX } from '../limits.js';
+import type { UserText } from '../phrase.js';
 
 /** A code page is `legacy`, because a file doesn't say which one it uses. `ascii` fits them all. */
 export type Encoding = 'ascii' | 'utf-8' | 'utf-16le' | 'utf-16be' | 'legacy';
@@ -57,10 +58,36 @@ export function decodeWith(label: string, bytes: Uint8Array): string | null {
 }
 
 /**
- * Decodes a hand-written file, such as settings or ignore rules, and drops its byte order mark. A
- * lone CR becomes LF. A misread rule would let private files out. So a line that isn't UTF-8 is read
- * as Windows-1252, and the NULs of UTF-16 without a byte order mark are dropped, as PowerShell's
- * `>>` appends it. Several NULs in a row stay, since they show a damaged file.
+ * Decodes wn's own configuration, a message, or text on standard input: UTF-8, or UTF-16 with a byte
+ * order mark. Drops the mark. Throws for other bytes, since a guess would store a wrong text for good.
+ */
+export function decodeStrictly(
+  bytes: Uint8Array,
+  name: string,
+  hint: UserText = 'save it as UTF-8, and run the command again',
+  code: ErrorCode = 'usage',
+): string {
+  const encoding = markedEncodingOf(bytes) ?? 'utf-8';
+  const text = decodeWith(encoding, bytes);
+  // UTF-16 without a mark is valid UTF-8, with a NUL beside each letter.
+  if (text !== null && !text.includes('\0')) return text.replace(/^\ufeff/, '');
+  // A decoder doesn't say where it failed. The first byte that doesn't survive a round trip does.
+  const lossy = new TextDecoder(encoding, { ignoreBOM: true });
+  const again = encodeWith(encoding, lossy.decode(bytes));
+  const at = bytes.findIndex((byte, index) => byte !== again[index]);
+  const [valid = ''] = lossy.decode(at < 0 ? bytes : bytes.subarray(0, at)).split('\0', 1);
+  const line = valid.split(/\r\n?|\n/).length;
+  throw new WnError(code, `line ${line} of ${name} is not ${encoding.toUpperCase()} text`, {
+    hint,
+  });
+}
+
+/**
+ * Decodes a file that wn must not refuse, such as ignore rules, a passphrase, a mail with a ticket, or
+ * another program's settings. Drops a byte order mark, and turns a lone CR into LF. A misread rule
+ * would let private files out. So a line that isn't UTF-8 is read as Windows-1252, and the NULs of
+ * UTF-16 without a mark are dropped, as PowerShell's `>>` appends it. Several NULs in a row stay,
+ * since they show a damaged file.
  */
 export function decodeSettingsFile(bytes: Uint8Array): string {
   const wide = markedEncodingOf(bytes);

@@ -1,7 +1,7 @@
 /** Helpers that read a file as text, in pieces, or a byte range of it into a new buffer. */
 import * as fs from 'node:fs';
 import { tryOr } from '../../core/errors.js';
-import { decodeSettingsFile } from '../../core/text/encodings.js';
+import { decodeSettingsFile, decodeStrictly } from '../../core/text/encodings.js';
 
 /** Opens a file, and closes it after `use`. */
 export function withOpenFile<T>(path: string, flags: string | number, use: (fd: number) => T): T {
@@ -18,7 +18,13 @@ export function readText(file: string): string | null {
   return tryOr(null, () => fs.readFileSync(file, 'utf8'));
 }
 
-/** Like `readText`, for a file that a person may have saved in UTF-16 or Windows-1252. */
+/** Like `readText`, for wn's own configuration. Throws if a person saved it in an unknown encoding. */
+export function readConfigFile(file: string): string | null {
+  const bytes = tryOr(null, () => fs.readFileSync(file));
+  return bytes && decodeStrictly(bytes, file);
+}
+
+/** Like `readText`, for another program's file, which may be in UTF-16 or Windows-1252. */
 export function readSettingsFile(file: string): string | null {
   return tryOr(null, () => decodeSettingsFile(fs.readFileSync(file)));
 }

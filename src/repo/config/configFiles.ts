@@ -18,6 +18,8 @@ import {
   writeSpareConfig,
   type ConfigSource,
 } from './spareConfig.js';
+import { parseJson } from '../../core/encoding/json.js';
+import { decodeStrictly } from '../../core/text/encodings.js';
 
 export const REPOSITORY_FORMAT_LINE = 'wn repository 1\n';
 /** The second line of the file `format` in a copy with `receive.tag`. */
@@ -190,7 +192,8 @@ export function readConfigIfValid(storage: ConfigSource): Config | null {
 }
 
 function configValue(storage: ConfigSource): object | null {
-  const value = decodeCheckedJson(readConfigBytes(storage).bytes);
+  const { bytes } = readConfigBytes(storage);
+  const value = bytes && parseJson(decodeStrictly(bytes, '.wn/config', undefined, 'damage'));
   return typeof value === 'object' ? value : null;
 }
 

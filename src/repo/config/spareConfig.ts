@@ -5,6 +5,8 @@
 import { equalBytes, utf8 } from '../../core/bytes.js';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import type { Storage } from '../../core/ports.js';
+import { tryOr } from '../../core/errors.js';
+import { decodeStrictly } from '../../core/text/encodings.js';
 
 export const SPARE_CONFIG_PATH = 'config-spare';
 
@@ -22,12 +24,14 @@ export function readSpareConfig(storage: ConfigSource): Uint8Array | null {
   return spare && utf8(spare.text);
 }
 
-/** The content of `config`, or that of the spare copy if `isDamaged`. */
+/** The content of `config` in UTF-8, or that of the spare copy if `isDamaged`. */
 export function readConfigBytes(storage: ConfigSource): {
   readonly bytes: Uint8Array | null;
   readonly isDamaged: boolean;
 } {
-  const [bytes, spare] = [storage.readSync('config'), readSpare(storage)];
+  const [saved, spare] = [storage.readSync('config'), readSpare(storage)];
+  // An edit in UTF-16 has NULs, and would otherwise look like a wiped file.
+  const bytes = saved && tryOr(saved, () => utf8(decodeStrictly(saved, 'config')));
   const good = utf8(spare?.text ?? '');
   if (spare === null || (bytes !== null && equalBytes(bytes, good)))
     return { bytes, isDamaged: false };

@@ -37,8 +37,7 @@ export interface ExportedRecord {
 }
 
 /** Takes one array, or one object on each line. */
-export function recordsIn(saved: string): readonly ExportedRecord[] {
-  const text = saved.replace(/^\ufeff/, '');
+export function recordsIn(text: string): readonly ExportedRecord[] {
   const whole = parseJson(text);
   if (Array.isArray(whole)) return itemsOf(whole, '');
   if (isObject(whole)) return [{ where: 'line 1', record: whole }];

@@ -6,7 +6,7 @@ import { TASK_EXPORT_BYTES_MAX } from '../../../core/limits.js';
 import { showId } from '../../../core/model/ids.js';
 import type { FileWrite } from '../../../core/ports.js';
 import { sizeText } from '../../../core/text/sizes.js';
-import { decodeSettingsFile } from '../../../core/text/encodings.js';
+import { decodeStrictly } from '../../../core/text/encodings.js';
 import { decodeText, encodeText } from '../../../core/text/textForm.js';
 import { say, type UserText } from '../../../core/phrase.js';
 import { declareTypes, folderPattern } from '../../../tree/fields/declareTypes.js';
@@ -16,7 +16,7 @@ import { joinPath, matchesPathFilter, whyUnsafePath } from '../../../tree/paths/
 import { isIgnored } from '../../../tree/scan/ruleFiles.js';
 import { committerOf } from '../../strong/commitLevel.js';
 import type { Context } from '../../workspace/context.js';
-import { readStdin } from '../../workspace/input.js';
+import { readStdinText } from '../../workspace/input.js';
 import type { Repository } from '../../workspace/repository.js';
 import { recordsIn, textOf, type ImportedTask, type TaskSource } from './exported.js';
 import { fileStemOf, importedFile, importMarkOf } from './importedFile.js';
@@ -174,7 +174,7 @@ function refuseFolder({ work }: Repository, folder: string): void {
 }
 
 async function readExport(context: Context, file: string, source: TaskSource): Promise<string> {
-  if (file === '-') return decodeSettingsFile(await readStdin(context, TASK_EXPORT_BYTES_MAX));
+  if (file === '-') return readStdinText(context, undefined, TASK_EXPORT_BYTES_MAX);
   const path = resolveTyped(context.cwd, file);
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat === undefined || stat.isDirectory()) {
@@ -191,7 +191,7 @@ async function readExport(context: Context, file: string, source: TaskSource): P
       hint: 'split it, and import one part after the other',
     });
   }
-  return decodeSettingsFile(bytes);
+  return decodeStrictly(bytes, file);
 }
 
 /** A merge in Git can leave an issue in the file twice. The one that was changed last counts. */
