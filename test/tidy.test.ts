@@ -74,6 +74,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'core/model/cpace.ts': ['@noble/curves'],
   'core/model/crypto.ts': ['fast-sha256'],
   'core/model/sodium.ts': ['sodium-universal'],
+  'core/text/width.ts': ['get-east-asian-width'],
   'crdt/': ['diamond-types-node'],
   'crdt/merge/data/readJson.ts': ['jsonc-parser'],
   'crdt/merge/data/readToml.ts': ['toml-eslint-parser'],

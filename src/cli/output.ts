@@ -7,16 +7,14 @@ import { escapeTerminalMultiline, escapeTerminal } from '../core/text/escapeTerm
 import { Phrase, printText, type Invocation, type UserText } from '../core/phrase.js';
 import { shortTime } from '../app/results/authorship.js';
 import { localTimeText, relativeTimeText } from '../core/text/localTime.js';
-import { visibleWidth, wrapMessage } from '../core/hints/wrapMessage.js';
+import { wrapMessage } from '../core/hints/wrapMessage.js';
 import type { CommandContext } from './context.js';
 import { namesInProse } from '../app/results/inWords.js';
+import { paddingFor, visibleWidth } from '../core/text/width.js';
 
 /** Text that is already escaped and coloured. */
 export class StyledText {
-  constructor(
-    readonly text: string,
-    readonly width: number,
-  ) {}
+  constructor(readonly text: string) {}
 }
 
 export type OutputCell = string | number | StyledText;
@@ -48,16 +46,13 @@ const PATHS_NAMED_MAX = 3;
 type Paint = (text: string) => string;
 
 function styled(cell: unknown, paint?: Paint): StyledText {
-  if (cell instanceof StyledText) {
-    return paint === undefined ? cell : new StyledText(paint(cell.text), cell.width);
-  }
-  const text = escapeTerminal(String(cell));
-  return new StyledText(paint === undefined ? text : paint(text), [...text].length);
+  const text = cell instanceof StyledText ? cell.text : escapeTerminal(String(cell));
+  return new StyledText(paint === undefined ? text : paint(text));
 }
 
 /** Escapes a line of a file, which keeps its tabs. */
 export function lineOfFile(text: string): StyledText {
-  return new StyledText(escapeTerminalMultiline(text), text.length);
+  return new StyledText(escapeTerminalMultiline(text));
 }
 
 function styleOf(paints: Readonly<Partial<Record<StyleName, Paint>>>): Style {
@@ -168,7 +163,7 @@ export class TextOutput {
   nextStep(purpose: string, next: UserText): void {
     const command = this.printed(next);
     const { bold, columns } = this.style;
-    if (`${purpose}:  ${command}`.length <= columns)
+    if (visibleWidth(`${purpose}:  ${command}`) <= columns)
       return this.line`${purpose}:  ${bold(command)}`;
     this.prose`${purpose}:`;
     this.line`${/^ */.exec(purpose)![0]}  ${bold(command)}`;
@@ -194,7 +189,7 @@ export class TextOutput {
       );
     }
     for (const [at, line] of lines.entries()) {
-      const start = visibleWidth(line) - styled(rows[at]!.at(-1)).width;
+      const start = visibleWidth(line) - visibleWidth(styled(rows[at]!.at(-1)).text);
       this.#chunks.push(this.#wrapped(line, start < columns / 2 ? start : 2), '\n');
     }
   }
@@ -234,8 +229,8 @@ export function tableLines(rows: readonly (readonly OutputCell[])[]): readonly s
   const cells = rows.map((row) => row.map((cell) => styled(cell)));
   const widths = columnWidths(cells);
   return cells.map((row) => {
-    const padded = row.map(({ text, width }, column) =>
-      column === row.length - 1 ? text : text + ' '.repeat(widths[column]! - width),
+    const padded = row.map(({ text }, column) =>
+      column === row.length - 1 ? text : text + paddingFor(text, widths[column]!),
     );
     return padded.join('  ').trimEnd();
   });
@@ -244,6 +239,7 @@ export function tableLines(rows: readonly (readonly OutputCell[])[]): readonly s
 export function columnWidths(rows: readonly (readonly StyledText[])[]): readonly number[] {
   const widths: number[] = [];
   for (const row of rows)
-    for (const [at, { width }] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, width);
+    for (const [at, { text }] of row.entries())
+      widths[at] = Math.max(widths[at] ?? 0, visibleWidth(text));
   return widths;
 }

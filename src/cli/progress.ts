@@ -15,6 +15,7 @@ import {
 } from '../node/breakOnSigint.js';
 import { trimCommandMemory } from '../node/trimMemory.js';
 import type { ProcessInterruption } from './interrupt.js';
+import { truncate } from '../core/text/width.js';
 
 const REDRAW_MS = 100;
 /** A server goes on after its long work, and must not leave the bar there. */
@@ -69,7 +70,7 @@ export class CommandProgress implements ProgressPort {
     const nowMs = this.clock.monotonicMs();
     if (nowMs - this.#drawnMs < REDRAW_MS) return;
     this.#drawnMs = nowMs;
-    this.#write(line().slice(0, this.terminal.columns - 1));
+    this.#write(truncate(line(), this.terminal.columns - 1, ''));
     this.#cancelTimer?.();
     this.#cancelTimer = this.clock.after(STALE_MS, () => this.clear());
   }

@@ -4,13 +4,14 @@ import { asTyped, shell, wn } from '../../src/core/hints/commandLine.js';
 import { say, type UserText } from '../../src/core/phrase.js';
 import { messageLine, type Prompter } from '../../src/app/workspace/context.js';
 import { WN_MISSING_REASON } from '../../src/node/ssh/remoteCommand.js';
-import { styleFor, TextOutput } from '../../src/cli/output.js';
+import { styleFor, tableLines, TextOutput } from '../../src/cli/output.js';
 import { printFailure } from '../../src/cli/present.js';
 import { WnError } from '../../src/core/errors.js';
 import { relativeTimeText } from '../../src/core/text/localTime.js';
 import { wrapMessage } from '../../src/core/hints/wrapMessage.js';
 import { assertPlainScreen } from '../scenarios/runner/plainScreen.js';
 import { memoryContext, memorySink } from './memory.js';
+import { truncate, visibleWidth } from '../../src/core/text/width.js';
 
 describe('text for a terminal', () => {
   const wrapped = (text: UserText): string[] =>
@@ -25,6 +26,24 @@ describe('text for a terminal', () => {
       "  wn commit -m 'Ann'\\''s; b' a",
       '  and then sync',
     ]);
+  });
+
+  it('counts columns, not characters', () => {
+    const nfd = ['é', 'が', '한글'].map((text) => text.normalize('NFD'));
+    const texts = ['日本語', 'ｶﾅ', '🙂', 'a\u200bb', '\u001b[1m’…\u001b[22m', ...nfd];
+    assert.deepEqual(texts.map(visibleWidth), [6, 2, 2, 2, 2, 1, 2, 4]);
+    assert.deepEqual(
+      tableLines([
+        ['日本語.md', 'a'],
+        ['note.md', 'b'],
+      ]),
+      ['日本語.md  a', 'note.md    b'],
+    );
+    assert.deepEqual(
+      [4, 5, 6].map((width) => truncate('日本語', width)),
+      ['日…', '日本…', '日本語'],
+    );
+    assert.equal(wrapMessage('日本語のメモ 日本語のメモ', 20), '日本語のメモ\n  日本語のメモ');
   });
 
   it('breaks no command of a stored text', () => {

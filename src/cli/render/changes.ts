@@ -13,6 +13,7 @@ import { movedPathText, renderFileDiff, renderFileHeading } from './fileDiff.js'
 import { voidMark } from '../../app/results/commit.js';
 import { renderGitPatch } from './gitPatch.js';
 import { cutToWidth, opTextFor } from './logLine.js';
+import { visibleWidth } from '../../core/text/width.js';
 
 export const CHANGE_LETTERS = { added: 'A', modified: 'M', deleted: 'D', moved: 'R' } as const;
 
@@ -128,11 +129,11 @@ function renderLineCounts(files: readonly ChangedLineCounts[], out: TextOutput):
   const rows = files.map((file) => ({ ...file, name: movedPathText(file, style) }));
   // A path stays whole, for copying. A long one gets its own table, so that it pushes no other row.
   const tables = [
-    rows.filter(({ name }) => name.length <= room),
-    ...rows.filter(({ name }) => name.length > room).map((row) => [row]),
+    rows.filter(({ name }) => visibleWidth(name) <= room),
+    ...rows.filter(({ name }) => visibleWidth(name) > room).map((row) => [row]),
   ];
   for (const table of tables) {
-    const width = table.reduce((most, { name }) => Math.max(most, name.length), 0);
+    const width = table.reduce((most, { name }) => Math.max(most, visibleWidth(name)), 0);
     out.table(
       table.map((file) => {
         const { name, change, added, removed, fields } = file;

@@ -6,6 +6,7 @@ import { gitDatePrinter, type DatePrinter } from '../../core/text/gitDate.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { StyledText, type Style } from '../output.js';
+import { paddingFor, truncate } from '../../core/text/width.js';
 
 export interface FormattedCommit extends DeviceAndMember {
   readonly commit: string;
@@ -79,7 +80,7 @@ function fill(
       const value = values.get(token)?.(commit);
       const piece = value === undefined ? token : laidOut(escapeTerminalMultiline(value), layout);
       if (value !== undefined) layout = '';
-      text += paint === undefined ? piece : style[paint](new StyledText(piece, 0)).text;
+      text += paint === undefined ? piece : style[paint](new StyledText(piece)).text;
     }
   }
   return text;
@@ -88,11 +89,9 @@ function fill(
 function laidOut(value: string, layout: string): string {
   if (layout === '') return value;
   if (layout === '%w') return value.replace(/^(?=.)/gm, '    ');
-  const [width, characters] = [parseInt(layout.slice(3), 10), [...value]];
-  if (characters.length > width && layout.includes('trunc'))
-    return `${characters.slice(0, Math.max(0, width - 2)).join('')}..`;
-  const padding = ' '.repeat(Math.max(0, width - characters.length));
-  return layout.startsWith('%<') ? value + padding : padding + value;
+  const width = parseInt(layout.slice(3), 10);
+  const text = layout.includes('trunc') ? truncate(value, width, '..') : value;
+  return layout.startsWith('%<') ? text + paddingFor(text, width) : paddingFor(text, width) + text;
 }
 
 /** Author and committer are the same. Nobody has a mail address, and no commit has a branch. */

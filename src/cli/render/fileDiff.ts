@@ -61,7 +61,7 @@ function renderHunkByWords({ lines }: Hunk, hasMarks: boolean, out: TextOutput):
   const marked = (part: string, paint: typeof red, open: string, close: string): string =>
     part.replace(
       /[^\n]+/g,
-      (line) => paint(new StyledText(hasMarks ? open + line + close : line, 0)).text,
+      (line) => paint(new StyledText(hasMarks ? open + line + close : line)).text,
     );
   let at = 0;
   for (const { aStart, aEnd, bStart, bEnd } of diffStringLists(before, after)) {
@@ -81,10 +81,7 @@ function renderHunk(hunk: Hunk, out: TextOutput): void {
     const marked = parts
       .map(lineOfFile)
       .map((part, n) => (n % 2 === 1 ? style.inverse(part) : part));
-    const whole = new StyledText(
-      line.charAt(0) + marked.map(({ text }) => text).join(''),
-      line.length,
-    );
+    const whole = new StyledText(line.charAt(0) + marked.map(({ text }) => text).join(''));
     if (line.startsWith('+')) out.line(style.green(whole));
     else out.line(line.startsWith('-') ? style.red(whole) : whole);
   }

@@ -1,7 +1,7 @@
 /** Lists changed files in rows such as `M idea.md  +1`, for a sync and its dry run. */
 import type { ChangedLineCounts } from '../../app/history/changes.js';
 import type { ConflictedFile } from '../../app/results/notices.js';
-import { visibleWidth } from '../../core/hints/wrapMessage.js';
+import { paddingFor, visibleWidth } from '../../core/text/width.js';
 import type { TextOutput } from '../output.js';
 
 const LETTERS = { added: 'A', modified: 'M', deleted: 'D', moved: 'R' } as const;
@@ -32,7 +32,7 @@ export function renderFileRows(rows: readonly FileRow[], out: TextOutput): void 
     const rest = parts.filter((part) => part !== '').join('  ');
     const name = nameOf(row);
     if (rest === '') out.line`  ${mark} ${name}`;
-    else out.prose`  ${mark} ${name.padEnd(width)}  ${rest}`;
+    else out.prose`  ${mark} ${name}${paddingFor(name, width)}  ${rest}`;
   }
 }
 

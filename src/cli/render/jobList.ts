@@ -1,8 +1,8 @@
 /** The list of jobs at a terminal: a row for each job, and below it what the job waits for. */
-import { visibleWidth } from '../../core/hints/wrapMessage.js';
-import { escapeTerminal } from '../../core/text/escapeTerminal.js';
+import { visibleWidth } from '../../core/text/width.js';
 import type { JobStatus, JobTimes } from '../../jobs/client/control.js';
 import { tableLines, type OutputCell, type TextOutput } from '../output.js';
+import { cutToWidth } from './logLine.js';
 
 const HEADINGS = ['job', 'state', 'submitted', 'took', 'queue', 'worker'];
 /** With less room than this, the commands are left out. */
@@ -25,7 +25,7 @@ export function renderJobList(jobs: readonly (JobStatus & JobTimes)[], out: Text
   const room = style.isPlain ? style.columns - width - 2 : Infinity;
   if (room >= COMMAND_COLUMNS_MIN) {
     const commands = ['command', ...jobs.map(({ command }) => command.join(' '))];
-    for (const [at, row] of rows.entries()) row.push(style.dim(cut(commands[at]!, room)));
+    for (const [at, row] of rows.entries()) row.push(style.dim(cutToWidth(commands[at]!, room)));
   }
   const [headings, ...lines] = tableLines(rows);
   out.raw(`${headings}\n`);
@@ -45,9 +45,4 @@ function durationText(ms: number): string {
   if (hours < 1) return `${minutes}m${padded(seconds % 60)}s`;
   if (hours < 24) return `${hours}h${padded(minutes % 60)}m`;
   return `${Math.floor(hours / 24)}d${padded(hours % 24)}h`;
-}
-
-function cut(text: string, columns: number): string {
-  const characters = [...escapeTerminal(text)];
-  return characters.length > columns ? `${characters.slice(0, columns - 1).join('')}…` : text;
 }

@@ -18,6 +18,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { TextMatch } from '../../tree/versions/textSearch.js';
 import { columnWidths, StyledText, type OutputCell, type Style } from '../output.js';
 import { firstFew } from '../../core/text/firstFew.js';
+import { truncate, visibleWidth } from '../../core/text/width.js';
 
 export type LogItem = (CommitHeading | CommitSummary | StrongCommitSummary) & {
   /** With `--graph`: heads of other logs that the author had received since the previous commit. */
@@ -63,7 +64,7 @@ export function logRows(
   graph?: readonly string[],
 ): readonly (readonly OutputCell[])[] {
   const starts = items.map((item, at) => [
-    ...(graph === undefined ? [] : [new StyledText(graph[at] ?? '', graph[at]?.length ?? 0)]),
+    ...(graph === undefined ? [] : [new StyledText(graph[at] ?? '')]),
     ...commitCells(item, authorText(item), style, showTime),
   ]);
   const room = roomAfter(starts, style);
@@ -73,7 +74,10 @@ export function logRows(
         ? ` (strong${style.isPlain ? '' : ` ${item.index}`})`
         : '';
     const marks = strong + matchesText(item, style) + voidMark(item).replace(/.+/, ' ($&)');
-    const message = cutToWidth(messageLine(item, style), Math.max(room - marks.length, room / 2));
+    const message = cutToWidth(
+      messageLine(item, style),
+      Math.max(room - visibleWidth(marks), room / 2),
+    );
     const text = cutToWidth(message + marks, room);
     return [...starts[at]!, item.valid ? text : style.red(text)];
   });
@@ -91,9 +95,7 @@ export function roomAfter(rows: readonly (readonly StyledText[])[], style: Style
 
 /** Ends a longer text with `…`. */
 export function cutToWidth(text: string, width: number): string {
-  const characters = width === Infinity ? [] : [...escapeTerminal(text)];
-  if (characters.length <= Math.max(width, 0)) return text;
-  return `${characters.slice(0, Math.max(0, width - 1)).join('')}…`;
+  return width === Infinity ? text : truncate(escapeTerminal(text), width);
 }
 
 /** A plain screen speaks of rights, where scripts get the format's word for them. */

@@ -11,7 +11,7 @@ import { firstFew } from '../../core/text/firstFew.js';
 import { hasUsualRights, roleText } from '../../app/results/memberTerms.js';
 import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';
-import { visibleWidth } from '../../core/hints/wrapMessage.js';
+import { visibleWidth } from '../../core/text/width.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { PLAIN_STYLE, tableLines, type Style, type TextOutput } from '../output.js';

@@ -1,8 +1,9 @@
 /** The steps of a script, a line each. Hints of failed steps follow. */
 import type { JobStepResult } from '../../jobs/client/replay.js';
 import type { TextOutput } from '../output.js';
+import { truncate } from '../../core/text/width.js';
 
-const CHARS_MAX = 60;
+const COLUMNS_MAX = 61;
 
 export function renderJobSteps(steps: readonly JobStepResult[], out: TextOutput): void {
   const { style } = out;
@@ -25,6 +26,5 @@ function text(value: unknown): string {
 }
 
 function cut(words: string): string {
-  const line = words.replace(/\s+/g, ' ').trim();
-  return line.length > CHARS_MAX ? `${line.slice(0, CHARS_MAX)}…` : line;
+  return truncate(words.replace(/\s+/g, ' ').trim(), COLUMNS_MAX);
 }

@@ -1,13 +1,12 @@
 /** Breaks a message into lines that fit a window, and keeps each command in it on one line. */
 import { COMMAND_WORDS } from './signatures.js';
 import { escapeTerminal } from '../text/escapeTerminal.js';
+import { visibleWidth } from '../text/width.js';
 
 /** A narrower window is probably a terminal that doesn't know its size. */
 const COLUMNS_MIN = 20;
 /** Up to the end of the clause, outside of quotes. */
 const SHELL_COMMAND = /^(?:\\.|'[^']*'|"[^"]*"|(?![,:] )[^;])+/;
-// eslint-disable-next-line no-control-regex -- colours take no room
-const COLOUR = /\u001b\[\d+m/g;
 
 /**
  * Further lines get the first line's indentation and `hanging` more spaces. A word or command that
@@ -32,11 +31,6 @@ export function wrapMessage(
     line += piece;
   }
   return [...lines, line.trimEnd()].join('\n');
-}
-
-/** The number of characters, without colour codes. */
-export function visibleWidth(text: string): number {
-  return [...text.replace(COLOUR, '')].length;
 }
 
 /**

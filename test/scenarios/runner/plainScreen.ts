@@ -1,5 +1,6 @@
 /** What every recorded screen must hold to, unless its command has `--verbose`. */
 import assert from 'node:assert/strict';
+import { visibleWidth } from '../../../src/core/text/width.js';
 
 const COLUMNS = 80;
 const MACHINERY = /\[(KEY|CURSOR|SECRET)\d+\]|\b[0-9a-hjkmnp-tv-z]{40,}\b/;
@@ -11,7 +12,7 @@ const COMMAND = /\bwn [a-z-].*/;
 export function assertPlainScreen(line: string, screen: string): void {
   if (line.includes('--verbose')) return;
   for (const row of screen.split('\n').filter((each) => !ONLY_TO_COPY.test(each))) {
-    assert.ok([...row].length <= COLUMNS, `${line} prints a line that is too wide:\n${row}`);
+    assert.ok(visibleWidth(row) <= COLUMNS, `${line} prints a line that is too wide:\n${row}`);
     const isPlain = !MACHINERY.test(row.replace(COMMAND, ''));
     assert.ok(isPlain, `${line} shows a key or a cursor outside of a command:\n${row}`);
   }
