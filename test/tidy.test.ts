@@ -58,6 +58,9 @@ const TYPES_ONLY: Partial<Record<Layer, readonly Layer[]>> = {
   'board/page': ['board'],
 };
 
+/** The page prints sizes and times as the command line does. These files need nothing of Node.js. */
+const CORE_FOR_PAGE = /^core\/text\/(sizes|durations|localTime)\.[jt]s$/;
+
 /** The files of `src/repo` that other layers may import. This list may only shrink. */
 const REPO_INTERFACE = `
   arrivals author blobs/api bootId chunksForPeer config/api create damage/record draft
@@ -261,6 +264,8 @@ function fault(source: Source, { from, typesOnly }: Import): string | undefined 
     if (target === source.layer) return undefined;
     const allowed: readonly string[] = LAYERS[source.layer];
     if (allowed.includes(target)) return undefined;
+    if (source.layer === 'board/page' && CORE_FOR_PAGE.test(resolved(source.path, from)))
+      return undefined;
     if (typesOnly && TYPES_ONLY[source.layer]?.includes(target as Layer) === true) return undefined;
     return `${source.layer} may not import ${target}: ${from}`;
   }

@@ -4,7 +4,7 @@
  */
 import type { OutputSink } from '../app/workspace/context.js';
 import { interruptedError } from '../app/workspace/failure.js';
-import { sizeText } from '../app/results/inWords.js';
+import { sizeText } from '../core/text/sizes.js';
 import type { Clock } from '../core/ports.js';
 import type { ProgressPort } from '../core/progress.js';
 import {

@@ -2,7 +2,7 @@
 import { backUp, type BackupResult } from '../app/copies/backups.js';
 import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { countWithNoun } from '../app/results/counted.js';
-import { sizeText } from '../app/results/inWords.js';
+import { sizeText } from '../core/text/sizes.js';
 import { renderOldVersionsLeftOut } from '../cli/render/oldVersions.js';
 import { wn } from '../core/hints/commandLine.js';
 

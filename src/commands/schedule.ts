@@ -1,6 +1,5 @@
 /** Schedules a workspace's sync by a scheduler of the system. */
 import { Flags, WnCommand } from '../cli/command.js';
-import { countWithNoun } from '../app/results/counted.js';
 import { nextCronStartMs } from '../app/schedule/crontab.js';
 import { localTimeText } from '../core/text/localTime.js';
 import { checkNewSchedule, hasNoRemote } from '../app/schedule/newSchedule.js';
@@ -22,6 +21,8 @@ import {
 } from '../app/schedule/schedule.js';
 import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
 import { groupBy } from '../core/collections.js';
+import { durationText } from '../core/text/durations.js';
+import { parseRelativeTimeMs } from '../tree/fields/dates.js';
 
 const SCHEDULE_EVERY_MS = 15 * 60_000;
 /**
@@ -47,13 +48,10 @@ const SCHEDULER_NAMES: Readonly<Record<SchedulerName, string>> = {
   schtasks: 'The Task Scheduler',
 };
 
-const UNITS: Readonly<Record<string, string>> = { s: 'second', m: 'minute', h: 'hour', d: 'day' };
-
 /** `15 minutes` for `15m`, and `hour` for `1h`. */
 function intervalText(every: string): string {
-  const [count, unit] = [Number(every.slice(0, -1)), UNITS[every.slice(-1)]];
-  if (unit === undefined) return every;
-  return count === 1 ? unit : countWithNoun(count, unit);
+  const ms = parseRelativeTimeMs(every);
+  return ms === null ? every : durationText(ms, 'long', Infinity).replace(/^1 (?=\w+$)/, '');
 }
 
 interface ScheduleResult extends ScheduleListResult {

@@ -1,7 +1,6 @@
 /** The rows and times of the board's list of jobs. `test/system/board/jobs.test.ts` uses a browser. */
 import assert from 'node:assert/strict';
 import type { JobSummary } from '../../src/board/api.js';
-import { showElapsed } from '../../src/board/page/parts/time.js';
 import { arrangeJobs, countByState } from '../../src/board/page/work/arrangeJobs.js';
 
 function job(name: string, more: Partial<JobSummary> = {}): JobSummary {
@@ -52,13 +51,5 @@ describe('the board’s list of jobs', () => {
       job(`${n}`, { parent: n === 0 ? null : `${n - 1}` }),
     );
     assert.equal(arrangeJobs(chain.reverse(), '')[0]!.descendants.length, 19_999);
-  });
-
-  it('shows a duration in at most two units', () => {
-    const seconds = [-5, 0.45, 1.9, 60, 61, 3_659, 4_800, 90_061];
-    assert.deepEqual(
-      seconds.map((each) => showElapsed(1000 * each)),
-      ['0 s', '0.4 s', '1 s', '1 min', '1 min 1 s', '1 h', '1 h 20 min', '1 d 1 h'],
-    );
   });
 });

@@ -11,6 +11,7 @@ import { gitDatePrinter } from '../../src/core/text/gitDate.js';
 import { parseSpanInWords } from '../../src/core/text/gitTime.js';
 import { localTimeText, relativeTimeText } from '../../src/core/text/localTime.js';
 import { workspaceOfOne } from '../commands/machine.js';
+import { durationText, roundDuration } from '../../src/core/text/durations.js';
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const NOW = Date.UTC(2026, 10, 20, 12, 34, 56);
@@ -68,6 +69,20 @@ describe('cli: the times that wn prints', () => {
       items.map(({ path }: { path: string }) => path),
       ['new.md'],
     );
+  });
+
+  it('are spans in three styles', () => {
+    const spans = [-5_000, 1_900, 61_000, 2 * HOUR - 1, HOUR + 59_000, 49 * HOUR];
+    const texts = (style: 'long' | 'short' | 'narrow') =>
+      spans.map((ms) => durationText(ms, style, 2)).join();
+    assert.equal(texts('narrow'), '0s,1s,1m1s,1h59m,1h,2d1h');
+    assert.equal(texts('short'), '0 s,1 s,1 min 1 s,1 hour 59 min,1 hour,2 days 1 hour');
+    assert.equal(
+      texts('long'),
+      '0 seconds,1 second,1 minute 1 second,1 hour 59 minutes,1 hour,2 days 1 hour',
+    );
+    assert.equal(durationText(2 * HOUR - 1, 'long'), '1 hour');
+    assert.equal(durationText(roundDuration(2 * HOUR - 1), 'long'), '2 hours');
   });
 
   it('are durations', () => {

@@ -13,6 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import { futureGenesisWarning } from '../../repo/futureGenesis.js';
 import { deviceNameOrShortKey, shortTime } from './authorship.js';
 import { countWithNoun } from './counted.js';
+import { durationText, roundDuration } from '../../core/text/durations.js';
 
 /** Commits of one device whose time is still in the future. Until then they have no effect. */
 export interface FutureCommitsOfDevice {
@@ -108,20 +109,9 @@ export function clockSkewWarning(remote: string, aheadMs: number): UserText {
 
 export function clockSkewText(remote: UserText, aheadMs: number): UserText {
   const side = aheadMs > 0 ? 'ahead of' : 'behind';
-  return say`this clock is ${duration(Math.abs(aheadMs))} ${side} that of ${remote}`;
+  return say`this clock is ${durationText(roundDuration(Math.abs(aheadMs)), 'long')} ${side} that of ${remote}`;
 }
 
 function timeText(ms: number): string {
   return ms <= 8.64e15 ? shortTime(new Date(ms).toISOString()) : 'the end of time';
-}
-
-const UNITS = [
-  ['day', 86_400_000],
-  ['hour', 3_600_000],
-  ['minute', 60_000],
-] as const;
-
-function duration(ms: number): string {
-  const [name, unitMs] = UNITS.find((unit) => ms >= unit[1]) ?? UNITS[2];
-  return countWithNoun(Math.round(ms / unitMs), name);
 }

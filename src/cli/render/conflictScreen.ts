@@ -1,7 +1,7 @@
 /** Shows a conflict on a plain screen: its versions, and the command that chooses each. */
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { inItsLine, type ConflictResult, type LosingValue } from '../../app/results/conflict.js';
-import { sizeText } from '../../app/results/inWords.js';
+import { sizeText } from '../../core/text/sizes.js';
 import { sideOf } from '../../app/trouble/conflictNotes.js';
 import { placeText, OTHER_CHANGE } from '../../app/trouble/conflictsText.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';

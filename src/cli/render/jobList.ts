@@ -3,6 +3,7 @@ import { visibleWidth } from '../../core/text/width.js';
 import type { JobStatus, JobTimes } from '../../jobs/client/control.js';
 import { tableLines, type OutputCell, type TextOutput } from '../output.js';
 import { cutToWidth } from './logLine.js';
+import { durationText } from '../../core/text/durations.js';
 
 const HEADINGS = ['job', 'state', 'submitted', 'took', 'queue', 'worker'];
 /** With less room than this, the commands are left out. */
@@ -16,7 +17,7 @@ export function renderJobList(jobs: readonly (JobStatus & JobTimes)[], out: Text
       style.bold(job),
       state,
       style.when(submitted),
-      tookMs === null ? '' : durationText(tookMs),
+      tookMs === null ? '' : tookMs < 1_000 ? '<1s' : durationText(tookMs, 'narrow', 2),
       queue,
       worker ?? '',
     ]),
@@ -34,15 +35,4 @@ export function renderJobList(jobs: readonly (JobStatus & JobTimes)[], out: Text
     const notes = [...(attempt > 1 ? [`attempt ${attempt}`] : []), ...(waits ? [waits] : [])];
     if (notes.length > 0) out.prose`  ${notes.join('; ')}`;
   }
-}
-
-/** `<1s`, `42s`, `3m05s`, `2h10m`, `3d04h`. */
-function durationText(ms: number): string {
-  const seconds = Math.floor(ms / 1_000);
-  const [minutes, hours] = [Math.floor(seconds / 60), Math.floor(seconds / 3_600)];
-  const padded = (count: number): string => String(count).padStart(2, '0');
-  if (minutes < 1) return seconds < 1 ? '<1s' : `${seconds}s`;
-  if (hours < 1) return `${minutes}m${padded(seconds % 60)}s`;
-  if (hours < 24) return `${hours}h${padded(minutes % 60)}m`;
-  return `${Math.floor(hours / 24)}d${padded(hours % 24)}h`;
 }

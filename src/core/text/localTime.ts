@@ -1,4 +1,5 @@
 /** Reads and prints times in the time zone of this process. */
+import { durationText, roundDuration } from './durations.js';
 
 const WEEKDAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
 const DAYS_FROM_TODAY = new Map([
@@ -60,15 +61,6 @@ export function relativeTimeText(ms: number, nowMs: number): string {
   if (distanceMs > RELATIVE_DAYS_MAX * DAY_MS) return localDay(ms);
   if (distanceMs < 60_000) return ms - nowMs > 5_000 ? 'within a minute' : 'just now';
   // A right that was just given for seven days should not end "in 6 days".
-  const whole = ms > nowMs ? Math.round : Math.floor;
-  const [minutes, hours, days] = [60_000, 3_600_000, DAY_MS].map((unit) =>
-    whole(distanceMs / unit),
-  );
-  const span =
-    minutes! < 60
-      ? `${minutes} min`
-      : hours! < 24
-        ? `${hours} hour${hours === 1 ? '' : 's'}`
-        : `${days} day${days === 1 ? '' : 's'}`;
+  const span = durationText(ms > nowMs ? roundDuration(distanceMs) : distanceMs, 'short');
   return ms > nowMs ? `in ${span}` : `${span} ago`;
 }

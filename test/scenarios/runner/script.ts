@@ -102,7 +102,8 @@ export class Placeholders {
         '[TIME]',
       )
       .replace(/(?<=\baside\/)\d{4}-\d\d-\d\dT\d{6}Z/g, '[TIME]')
-      .replace(/\b\d+(\.\d+)? (ms|kB|MB|KiB|MiB)\b/g, '[N] $2')
+      .replace(/\b\d+(\.\d+)? (ms|MB|KiB|MiB)\b/g, '[N] $2')
+      .replace(/(?<=^Saved \d+ commits? \()\d+(?= KB)/gm, '[N]')
       .replace(/(?<=^ended: )\w{8}(?=,)|(?<=^ended: ticket )\w+(?=,)/gm, '[NAME]')
       .replace(/(?<=^jobs\/\w+-)\w{8}(?=\.md)/gm, '[RANDOM]')
       .replace(/(?<=\bentry )\d+|(?<=, term )\d+/g, '[N]')

@@ -99,10 +99,10 @@ describe('the board’s page of jobs', function () {
   }
 
   it('shows the age of a job, and the duration of an attempt that counts', async () => {
-    const age = '(just now|\\d+ minutes? ago)';
+    const age = '(just now|\\d+ min ago)';
     const times = (name: string): Promise<string> => row(name).locator('.job-times').innerText();
-    assert.match(await times('deployment'), new RegExp(`^took \\d.* · ${age}$`));
-    assert.match(await times('build'), new RegExp(`^for \\d.* · ${age}$`));
+    assert.match(await times('deployment'), new RegExp(`^took <?\\d.* · ${age}$`));
+    assert.match(await times('build'), new RegExp(`^for <?\\d.* · ${age}$`));
     await row('deployment').click();
     await page.getByText(/^Submitted \d.* · started \d.* · ended \d/).waitFor();
 

@@ -217,7 +217,7 @@ describe('a phone without a network', function () {
     await page.goto(address, { waitUntil: 'commit' });
     await sees('We leave at noon.');
     await eventually('the picture shows', () => page.evaluate<boolean>(hasPicture));
-    await sees(/^Updated (just now|\d+ minutes? ago)$/);
+    await sees(/^Updated (just now|\d+ min ago)$/);
     await sees('Offline. What you type is kept here.');
   });
 

@@ -4,7 +4,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 import type { Card, FileLimits } from '../../api.js';
 import { queueFile } from '../data/edits.js';
 import { isMarkdown, isPicture } from '../data/files.js';
-import { showBytes } from '../data/format.js';
+import { sizeText } from '../../../core/text/sizes.js';
 import { notify } from '../data/notices.js';
 import { pendingFilesOf, type PendingFile } from '../data/pending.js';
 import { pendingEdits } from '../data/queue.js';
@@ -31,8 +31,8 @@ export function queueFiles(
       queueFile({ card: id, title, name, blob: file, result: `“${name}” added.` });
       continue;
     }
-    const limit = `The limit for such files is ${showBytes(bytesMax)}.`;
-    notify({ text: `“${name}” is too large (${showBytes(size)}). ${limit}`, isError: true });
+    const limit = `The limit for such files is ${sizeText(bytesMax)}.`;
+    notify({ text: `“${name}” is too large (${sizeText(size)}). ${limit}`, isError: true });
   }
 }
 
@@ -111,7 +111,7 @@ function WaitingFile({ name, blob }: PendingFile) {
     <figure class="waiting-file">
       {isShown && <img src={url} alt="" />}
       <figcaption class="soft small">
-        <bdi>{name}</bdi>, {showBytes(blob.size)}, not sent yet
+        <bdi>{name}</bdi>, {sizeText(blob.size)}, not sent yet
       </figcaption>
     </figure>
   );

@@ -27,12 +27,6 @@ export function showNumber(number: number): string {
   return String(number).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-/** Such as `2.4 MB`. */
-export function showBytes(bytes: number): string {
-  const power = Math.min(3, Math.floor((String(bytes).length - 1) / 3));
-  return `${Number((bytes / 1000 ** power).toPrecision(3))} ${['bytes', 'kB', 'MB', 'GB'][power]}`;
-}
-
 /** A number with its noun in the singular or plural: `2 changes`. */
 export function pluralWithCount(number: number, noun: string): string {
   return `${showNumber(number)} ${noun}${number === 1 ? '' : 's'}`;

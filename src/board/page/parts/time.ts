@@ -1,24 +1,13 @@
-/** Formats times for people, such as `3 minutes ago`. */
-import { pluralWithCount } from '../data/format.js';
+/** Formats times for people, such as `3 min ago`. */
+import { durationText } from '../../../core/text/durations.js';
+import { relativeTimeText } from '../../../core/text/localTime.js';
 
-/** Each unit with its length in minutes. */
-const UNITS = [
-  ['year', 365 * 24 * 60],
-  ['month', 30 * 24 * 60],
-  ['day', 24 * 60],
-  ['hour', 60],
-  ['minute', 1],
-] as const;
 // Avoids `Intl` for the names of months, since loading it would delay the board's first paint.
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
-/** Such as `3 minutes ago`. */
+/** Such as `3 min ago`. */
 export function showTimeAgo(time: string, nowMs: number): string {
-  const minutes = (nowMs - Date.parse(time)) / 60_000;
-  const unit = UNITS.find(([, length]) => minutes >= length);
-  if (unit === undefined) return 'just now';
-  const [name, length] = unit;
-  return `${pluralWithCount(Math.floor(minutes / length), name)} ago`;
+  return relativeTimeText(Math.min(Date.parse(time), nowMs), nowMs);
 }
 
 export function showDateAndTime(time: string): string {
@@ -34,30 +23,10 @@ export function showShortDate(date: string, nowMs: number): string {
   return Number(year) === new Date(nowMs).getFullYear() ? shown : `${shown} ${year}`;
 }
 
-/** Such as `1 h 20 min left`. */
+/** Such as `1 hour 20 min left`. */
 export function showTimeLeft(until: string, nowMs: number): string {
   const minutes = Math.ceil((Date.parse(until) - nowMs) / 60_000);
-  if (minutes <= 0) return 'ends now';
-  const days = Math.floor(minutes / 1440);
-  const hours = Math.floor(minutes / 60) % 24;
-  if (days > 0) return `${days} d${hours === 0 ? '' : ` ${hours} h`} left`;
-  const rest = minutes % 60 === 0 ? '' : ` ${minutes % 60} min`;
-  return hours > 0 ? `${hours} h${rest} left` : `${minutes} min left`;
-}
-
-/** Such as `0.4 s`, `12 s` or `1 h 20 min`. A negative time, from clocks that differ, counts as 0. */
-export function showElapsed(ms: number): string {
-  const seconds = Math.floor(ms / 1000);
-  if (seconds < 1) return `${Math.max(0, Math.floor(ms / 100)) / 10} s`;
-  const parts = [
-    [Math.floor(seconds / 86_400), 'd'],
-    [Math.floor(seconds / 3600) % 24, 'h'],
-    [Math.floor(seconds / 60) % 60, 'min'],
-    [seconds % 60, 's'],
-  ] as const;
-  const first = parts.findIndex(([count]) => count > 0);
-  const shown = parts.slice(first, first + 2).filter(([count]) => count > 0);
-  return shown.map(([count, unit]) => `${count} ${unit}`).join(' ');
+  return minutes > 0 ? `${durationText(minutes * 60_000, 'short', 2)} left` : 'ends now';
 }
 
 /** The days from today to a date, by this browser's calendar. NaN for other text than a date. */

@@ -7,10 +7,11 @@ import { postAndReport } from '../data/actions.js';
 import { fetchApi } from '../data/connection.js';
 import { useQuery } from '../data/query.js';
 import { Icon } from '../parts/icons.js';
-import { showDateAndTime, showElapsed, showTimeAgo } from '../parts/time.js';
+import { showDateAndTime, showTimeAgo } from '../parts/time.js';
 import { useNow } from '../parts/useNow.js';
 import { STATE_LABELS } from './arrangeJobs.js';
 import { TerminalText } from './terminalText.js';
+import { durationText } from '../../../core/text/durations.js';
 
 const POLL_MS = 1000;
 const STEPS_SHOWN_MAX = 100;
@@ -77,7 +78,8 @@ function Times({ job, isRunning }: { job: JobSummary; isRunning: boolean }) {
   const ms = endMs - Date.parse(started ?? '');
   return (
     <span class="job-times soft small">
-      {!Number.isNaN(ms) && `${isRunning ? 'for' : 'took'} ${showElapsed(ms)} · `}
+      {!Number.isNaN(ms) &&
+        `${isRunning ? 'for' : 'took'} ${ms < 1_000 ? '<1 s' : durationText(ms, 'short', 2)} · `}
       <time dateTime={submitted}>{showTimeAgo(submitted, nowMs)}</time>
     </span>
   );
