@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { utf8 } from '../core/bytes.js';
 import { parseJson } from '../core/encoding/json.js';
-import { orNull } from '../core/errors.js';
+import { orNull, WnError } from '../core/errors.js';
 import type { Environment } from '../core/ports.js';
 import { splitAbsolutePaths } from '../core/text/absolutePaths.js';
 import { machineMark } from './disk/copyIdentity.js';
@@ -46,9 +46,14 @@ export function applyOnlyWriterSetting(env: Environment): void {
   });
 }
 
-/** A file that is missing or isn't JSON counts as one without settings. */
+/** Throws `usage` for a typo, since the next change of a setting would otherwise drop all others. */
 function readStored(env: Environment): Readonly<Record<string, unknown>> {
-  return { ...(parseJson(readConfigFile(join(deviceHomeFolder(env), SETTINGS_FILE))) as object) };
+  const file = join(deviceHomeFolder(env), SETTINGS_FILE);
+  const stored = parseJson(readConfigFile(file)?.trim() || '{}');
+  if (stored !== undefined) return { ...(stored as object) };
+  throw new WnError('usage', `${file} isn’t valid JSON`, {
+    hint: 'correct it, or remove it to go back to the default settings',
+  });
 }
 
 /** A null `value` removes the setting. */

@@ -48,10 +48,12 @@ describe('the user’s yes to the public DHT', () => {
   });
 
   it('is not in a damaged file, nor in any other value than true', () => {
-    for (const text of ['', '{', 'null', 'true', '[true]', '{"discovery.internet": "no"}']) {
+    for (const text of ['', 'null', 'true', '[true]', '{"discovery.internet": "no"}']) {
       writeFileSync(join(home, 'settings.json'), text);
       assert.equal(allowedDht(contextOf(null)), null, text);
     }
+    writeFileSync(join(home, 'settings.json'), '{"discovery.internet": true,}');
+    assert.throws(() => allowedDht(contextOf(null)), /settings\.json isn’t valid JSON/);
   });
 
   it('can’t be replaced by an object that only looks like it', () => {

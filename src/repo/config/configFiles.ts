@@ -179,7 +179,7 @@ export async function readConfig(storage: Storage): Promise<Config> {
   throw new WnError(
     'damage',
     value === null
-      ? 'the file config of this copy can’t be read'
+      ? 'the file config of this copy is missing, or isn’t valid JSON'
       : `the config file of this copy is wrong: ${whyInvalidConfig(value)}`,
     { safe: 'nothing was changed', hint: say`correct .wn/config, ${otherwise}` },
   );
