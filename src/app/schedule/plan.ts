@@ -1,5 +1,4 @@
 /** Builds the scheduled command of a workspace, with its interval and environment. */
-import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { WnError } from '../../core/errors.js';
@@ -7,7 +6,7 @@ import { commandName } from '../../core/hints/commandName.js';
 import { SCHEDULE_EVERY_MS_MAX, SCHEDULE_EVERY_MS_MIN } from '../../core/limits.js';
 import type { Clock } from '../../core/ports.js';
 import type { UserText } from '../../core/phrase.js';
-import { placeMark } from '../../node/disk/copyIdentity.js';
+import { hashMark, placeMark } from '../../node/disk/copyIdentity.js';
 import type { Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import {
@@ -175,8 +174,7 @@ export function idsOfFiles(
 }
 
 export function scheduleId({ data }: RepositoryLocation): string {
-  const mark = placeMark(data);
-  return createHash('sha256').update(`wn/schedule/2\0${mark}`).digest('hex').slice(0, 16);
+  return hashMark(`wn/schedule/2\0${placeMark(data)}`).slice(0, 16);
 }
 
 /** Also checks the interval. Throws `usage`. */

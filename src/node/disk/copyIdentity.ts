@@ -4,7 +4,6 @@
  * copies with one mark would sign the same seq twice, while a needless change of the mark only
  * begins a new epoch. So in doubt, the mark changes.
  */
-import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -12,6 +11,8 @@ import { estimateBootId } from './sharedBootId.js';
 import { FILE_MODE } from './durable.js';
 import { ignoringSystemErrors, withFileErrors } from './faults.js';
 import { SYSTEM } from '../system/current.js';
+import { utf8 } from '../../core/bytes.js';
+import { sha256Hex } from '../../core/model/crypto.js';
 
 const MARK_HEX_CHARS = 32;
 
@@ -61,7 +62,7 @@ function identityOf({
 }
 
 export function hashMark(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, MARK_HEX_CHARS);
+  return sha256Hex(utf8(text)).slice(0, MARK_HEX_CHARS);
 }
 
 /**
