@@ -128,8 +128,8 @@ class PackedFile {
 
   constructor(file) {
     this.#fd = fs.openSync(file);
-    const firstOffset = Number(`0x${this.#readRange('//'.length, OFFSET_DIGITS).latin1Slice()}`);
-    this.#offsets = this.#readRange('//'.length, firstOffset - '//\n'.length).latin1Slice();
+    const firstOffset = Number(`0x${this.#readRange('//'.length, OFFSET_DIGITS).toString('latin1')}`);
+    this.#offsets = this.#readRange('//'.length, firstOffset - '//\n'.length).toString('latin1');
   }
 
   close() {
@@ -189,7 +189,7 @@ class Bundle {
   /** Ignores a file that is missing, or that another engine made. That only costs time. */
   openCache(file) {
     const cache = attempt(() => new PackedFile(file));
-    const madeBy = cache && attempt(() => cache.read(this.#sources.length).latin1Slice());
+    const madeBy = cache && attempt(() => cache.read(this.#sources.length).toString('latin1'));
     if (madeBy === this.engineId) this.#cache = cache;
     else cache?.close();
   }
@@ -232,7 +232,7 @@ class Bundle {
 
   #compile(index) {
     // The build writes plain ASCII. Decoding UTF-8 would cost `wn status` a twentieth more time.
-    const source = this.#sources.read(index).latin1Slice();
+    const source = this.#sources.read(index).toString('latin1');
     const cached = this.#cache?.read(index);
     // V8 refuses data of another version, of other flags, or for another length of the source.
     const cachedData = cached?.length > 0 ? cached : undefined;

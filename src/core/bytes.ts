@@ -15,26 +15,20 @@ export function plainBytes({ buffer, byteOffset, byteLength }: Uint8Array): Uint
   return new Uint8Array(buffer, byteOffset, byteLength);
 }
 
-/** The functions that `toString` calls after it has looked up the encoding, which takes as long. */
-interface SlicingBuffer extends Buffer {
-  hexSlice(start: number, end: number): string;
-  utf8Slice(start: number, end: number): string;
-}
-
 /** V8 keeps short arrays inside its heap, and asking for their `buffer` makes it move them out. */
-const shortRoom = Buffer.allocUnsafeSlow(256) as SlicingBuffer;
+const shortRoom = Buffer.allocUnsafeSlow(256);
 
 export function toHex(bytes: Uint8Array): string {
   if (bytes.length > shortRoom.length) return bufferOf(bytes).toString('hex');
   shortRoom.set(bytes);
-  return shortRoom.hexSlice(0, bytes.length);
+  return shortRoom.toString('hex', 0, bytes.length);
 }
 
 /** Decodes UTF-8 that this program wrote, without checking it. */
 export function fromUtf8(bytes: Uint8Array): string {
   if (bytes.length > shortRoom.length) return bufferOf(bytes).toString('utf8');
   shortRoom.set(bytes);
-  return shortRoom.utf8Slice(0, bytes.length);
+  return shortRoom.toString('utf8', 0, bytes.length);
 }
 
 /** Decodes hex that this program wrote, without checking it. */
@@ -56,7 +50,7 @@ export function writeHex(hex: string, bytes: Uint8Array, start = 0): Uint8Array 
 /** The same as `toHex(utf8(text))`, without a buffer of its own for a short text. */
 export function utf8Hex(text: string): string {
   if (3 * text.length > shortRoom.length) return toHex(utf8(text));
-  return shortRoom.hexSlice(0, shortRoom.write(text));
+  return shortRoom.toString('hex', 0, shortRoom.write(text));
 }
 
 /** With more, the ids of a large change would stay long enough to reach V8's old generation. */

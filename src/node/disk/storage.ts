@@ -4,9 +4,9 @@
  * checks whether the folder may be trusted.
  */
 import * as fs from 'node:fs';
+import { crc32 } from 'node:zlib';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
-import { crc32 } from './crc32.js';
 import { getOrInsert } from '../../core/collections.js';
 import { tryOr, WnError } from '../../core/errors.js';
 import type { Path, Spool, Storage, FileAppend } from '../../core/ports.js';

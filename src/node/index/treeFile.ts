@@ -6,7 +6,7 @@
  * can't go on as if a key were absent.
  */
 import * as fs from 'node:fs';
-import { crc32 } from '../disk/crc32.js';
+import { crc32 } from 'node:zlib';
 import { damagedIndexError } from '../../core/hints/damagedIndex.js';
 import { FILE_MODE } from '../disk/durable.js';
 import { errnoOf, ignoringSystemErrors, toFileError } from '../disk/faults.js';

@@ -4,7 +4,7 @@
  *   header = CRC-32 of the rest (4) ‖ "wn/tree/2" ‖ JSON, padded with spaces
  */
 import * as fs from 'node:fs';
-import { crc32 } from '../disk/crc32.js';
+import { crc32 } from 'node:zlib';
 import type { Pointer } from './treeNode.js';
 
 export const TREE_HEADER_BYTES = 256;

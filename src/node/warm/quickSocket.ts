@@ -1,6 +1,6 @@
 /**
- * Connects to a local socket by the handle on which `node:net` is built. Loading that module and its
- * streams takes about 8 ms, which is half of what a client adds to the start of Node.js.
+ * Connects to a local socket by the handle on which `node:net` is built. With that module and its
+ * streams, a warm `wn status` takes a seventh more CPU time.
  */
 import { internalBinding } from '../system/internalBinding.js';
 
