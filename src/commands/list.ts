@@ -19,6 +19,7 @@ import { stateAtMoment } from '../repo/past/api.js';
 import { entryThroughRenames } from '../tree/paths/followRenames.js';
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
+import { truncate } from '../core/text/width.js';
 
 type ListResult = Page<ListItemResult>;
 
@@ -171,18 +172,11 @@ const VALUE_CHARS_MAX = 40;
 
 function fieldsText(fields: Readonly<Record<string, unknown>>): string {
   return Object.entries(fields)
-    .map(([name, value]) => `${name}=${shorten(valueText(value))}`)
+    .map(([name, value]) => `${name}=${truncate(valueText(value), VALUE_CHARS_MAX)}`)
     .join(' ');
 }
 
 function valueText(value: unknown): string {
   if (isList(value as FieldValue)) return (value as readonly unknown[]).map(valueText).join(',');
   return typeof value === 'string' ? value : JSON.stringify(value);
-}
-
-function shorten(text: string): string {
-  const characters = [...text];
-  return characters.length <= VALUE_CHARS_MAX
-    ? text
-    : `${characters.slice(0, VALUE_CHARS_MAX - 1).join('')}…`;
 }

@@ -1,7 +1,7 @@
 /** What `wn init --tasks` writes: the type of a task, and the instructions for coding agents. */
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { utf8 } from '../../core/bytes.js';
+import { concat, utf8 } from '../../core/bytes.js';
 import { printText } from '../../core/phrase.js';
 import { ensureFolder, replaceFileAtomically } from '../../node/disk/durable.js';
 import { readSettingsFile } from '../../node/disk/readFile.js';
@@ -72,7 +72,7 @@ export async function setUpTasks(
     const added = `${before === '' ? '' : '\n\n'}${text}`.replaceAll('\n', eol);
     // `AGENTS.md` is often a link to `CLAUDE.md`.
     const file = existsSync(agents) ? realpathSync(agents) : agents;
-    await replaceFileAtomically(file, utf8(before.trimEnd() + added));
+    await replaceFileAtomically(file, concat([bytesToKeep(file, before), utf8(added)]));
   }
   try {
     ensureFolder(dirname(skill));
@@ -84,6 +84,13 @@ export async function setUpTasks(
   return [agents, skill]
     .filter((file) => existsSync(file))
     .map((file) => relativeWithSlashes(cwd, file));
+}
+
+/** A file doesn't say which code page it has, so its bytes stay. UTF-16 becomes UTF-8. */
+function bytesToKeep(file: string, text: string): Uint8Array {
+  const saved = text === '' ? '' : readFileSync(file, 'latin1');
+  if (saved.includes('\0')) return utf8(text.trimEnd());
+  return Buffer.from(saved.replace(/[\t\n\r ]+$/, ''), 'latin1');
 }
 
 const SKILL_HEAD = `---
