@@ -124,7 +124,7 @@ export interface CacheFile {
   save(bytes: Uint8Array): Promise<void>;
 }
 
-/** Raw deflate (RFC 1951), for sealed segments. */
+/** Raw deflate (RFC 1951) for sealed segments, and Brotli (RFC 7932) for chunks and frames. */
 export interface Deflate {
   /** `fast` takes less than half of the time, for a result that is about a sixth larger. */
   deflateRaw(bytes: Uint8Array, effort?: 'fast'): Promise<Uint8Array>;
@@ -133,6 +133,10 @@ export interface Deflate {
    * the stream, and for a result over `sizeMax`, which it never allocates.
    */
   inflateRaw(bytes: Uint8Array, sizeMax: number): Uint8Array | null;
+  /** For up to 256 KiB, which takes a few milliseconds. `fast` is for what isn't stored. */
+  brotli(bytes: Uint8Array, effort?: 'fast'): Uint8Array;
+  /** Null for a malformed stream, and for a result over `sizeMax`. */
+  unbrotli(bytes: Uint8Array, sizeMax: number, likelyBytes: number): Uint8Array | null;
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Raw deflate with zlib. Compresses on the thread pool, and limits the size of inflated data. */
+/** Compresses with Node's zlib module, and limits the size of what it decompresses. */
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
 import { plainBytes } from '../core/bytes.js';
@@ -28,8 +28,30 @@ export const nodeDeflate: Deflate = {
       return null; // cut short, not deflate, or too large
     }
   },
+  brotli(bytes, effort) {
+    const { BROTLI_PARAM_QUALITY, BROTLI_PARAM_LGWIN, BROTLI_PARAM_SIZE_HINT } = zlib.constants;
+    const params = {
+      [BROTLI_PARAM_QUALITY]: effort === 'fast' ? FAST_BROTLI_QUALITY : BROTLI_QUALITY,
+      [BROTLI_PARAM_LGWIN]: BROTLI_WINDOW_BITS,
+      [BROTLI_PARAM_SIZE_HINT]: bytes.byteLength,
+    };
+    const chunkSize = bytes.byteLength + zlib.constants.Z_MIN_CHUNK;
+    return zlib.brotliCompressSync(bytes, { params, chunkSize });
+  },
+  unbrotli(bytes, sizeMax, likelyBytes) {
+    const chunkSize = likelyBytes + zlib.constants.Z_MIN_CHUNK;
+    try {
+      return zlib.brotliDecompressSync(bytes, { maxOutputLength: sizeMax, chunkSize });
+    } catch {
+      return null;
+    }
+  },
 };
 
+/** The lowest quality at which text gets smaller than in a Git pack. */
+const BROTLI_QUALITY = 5;
+const FAST_BROTLI_QUALITY = 2;
+const BROTLI_WINDOW_BITS = 18;
 /** Such an output gets all its room at once, so that zlib needn't join pieces. */
 const SMALL_BYTES = 64 * 1024;
 const SAMPLED_FROM_BYTES = 1024 * 1024;

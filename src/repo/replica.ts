@@ -11,7 +11,7 @@ import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { FORMAT_FOR_TEAMS } from '../core/model/op.js';
 import { say } from '../core/phrase.js';
 import type { FileAppend } from '../core/ports.js';
-import { areStillStored, finishFreeing, wasFreeingInterrupted } from './blobs/freeing.js';
+import { finishFreeing, wasFreeingInterrupted } from './blobs/freeing.js';
 import { CommitAuthor } from './author.js';
 import {
   raiseRepositoryFormat,
@@ -23,6 +23,7 @@ import {
   type JoinCredentials,
 } from './config/configFiles.js';
 import type { Chunk } from './history/transfer.js';
+import { takeChunks } from './takeChunks.js';
 import { writeBootId } from './bootId.js';
 import { encodeSeq, PRESENCE_MARKER } from './index/records.js';
 import { key, type Tables } from './index/tables.js';
@@ -79,6 +80,8 @@ export class Replica extends ReplicaState {
   private hasRaisedFormat = false;
   /** Counts how often this process has found writes by other processes. */
   catchUps = 0;
+  /** True if this process has stored raw chunks from elsewhere since its last repack. */
+  hasTakenRawChunks = false;
   /** `Fold.onDisk` for the large change that the next `flush` folds. */
   onDisk: ReadonlySet<NodeId> | null = null;
 
@@ -237,7 +240,8 @@ export class Replica extends ReplicaState {
     if (!this.readOthersWrites()) this.readSettings();
     this.isPartial = tables.has(key.meta('partial'));
     if (storedIndexVersion(tables) === INDEX_VERSION_REBUILDING) await this.resumeRenewal();
-    if (wasFreeingInterrupted(this.ports.storage)) await finishFreeing(this.ports.storage, tables);
+    if (wasFreeingInterrupted(this.ports.storage))
+      await finishFreeing(this.ports.storage, tables, this.blobs);
     const writing = tables.get(key.meta('writing'));
     if (writing !== undefined) {
       if (await meetsDamage(indexCommitsAfterCrash(this, writing))) await this.renewAfterDamage();
@@ -463,18 +467,8 @@ export class Replica extends ReplicaState {
   }
 
   /** Stores received chunks durably. Returns the number of chunks that didn't match their hash. */
-  async takeBlobs(received: readonly Chunk[]): Promise<number> {
-    const chunks = await this.wanted.divert(received);
-    if (chunks.length === 0) return 0;
-    let stored = await this.blobs.write(chunks);
-    await this.transact(async () => {
-      if (!areStillStored(this.ports.storage, this.blobs, stored))
-        stored = await this.blobs.write(chunks);
-      this.blobs.note(stored);
-      for (const hash of stored.hashes) this.wanted.arrived(hash);
-      await this.flush(null);
-    });
-    return chunks.length - stored.hashes.length;
+  takeBlobs(received: readonly Chunk[]): Promise<number> {
+    return takeChunks(this, received);
   }
 
   markOutdated(node: NodeId): void {

@@ -7,7 +7,7 @@ import { checkCommit, type Commit } from '../core/model/commit.js';
 import type { WnError } from '../core/errors.js';
 import { rootNode, type DeviceId, type NodeId } from '../core/model/ids.js';
 import type { UserText } from '../core/phrase.js';
-import type { Clock, Deflate, IndexFiles, KeyValue, Rng, Storage } from '../core/ports.js';
+import type { Clock, IndexFiles, KeyValue, Rng } from '../core/ports.js';
 import type { DiamondTypes } from '../crdt/text/diamond.js';
 import { PurgeOrders } from './history/purgeOrders.js';
 import { Authority } from './rights/authority.js';
@@ -30,16 +30,12 @@ import { NO_PROGRESS, type ProgressPort } from '../core/progress.js';
 import { omitsFolders, OmittedFolders } from './omittedFolders.js';
 import { toHex } from '../core/bytes.js';
 import type { WindowCutter } from '../core/model/cutWindow.js';
-import type { RoomPort } from '../core/model/room.js';
+import type { ChunkPorts } from './blobs/chunkStore.js';
 
-export interface ReplicaStatePorts extends CopyLocation {
-  readonly storage: Storage;
+export interface ReplicaStatePorts extends CopyLocation, ChunkPorts {
   readonly clock: Clock;
   readonly rng: Rng;
-  readonly deflate: Deflate;
   readonly progress?: ProgressPort;
-  /** Absent where bulk data may fill the disk. */
-  readonly room?: RoomPort;
   /** Loads the text merge engine when a document first has concurrent edits. */
   readonly diamondTypes: () => DiamondTypes;
   /** Opens the index. `wipe` starts with an empty one. */
@@ -102,7 +98,7 @@ export class ReplicaState {
     this.index = new IndexQueries(this.history);
     this.fold = new Fold(this.history, ports.diamondTypes);
     this.authority = new Authority(tables, this.history, this.fold, ws);
-    this.blobs = new Blobs(ports.storage, tables, ports.cutWindow, suspect, ports.rng, ports.room);
+    this.blobs = new Blobs(ports, tables, suspect);
     this.wanted = new MissingChunkTracker(tables, this.blobs, {
       recordOf: (node) => this.fold.node(node),
       oldVersionsUpToMs: () =>

@@ -64,6 +64,7 @@ export class SharedReplica {
   /** Set while `notify` calls listeners. */
   private sharedAnswers: Map<string, unknown> | null = null;
   private readonly promptListeners = new Listeners();
+  private readonly chunkListeners = new Listeners();
   /** `due`: listeners must still be notified. `sent`: they were, less than `FORWARD_MS` ago. */
   private notification: 'none' | 'due' | 'sent' = 'none';
   /**
@@ -103,6 +104,13 @@ export class SharedReplica {
 
   /** Like `listen`, without the pause between notifications, and maybe during a write. */
   readonly listenPromptly = this.promptListeners.add;
+
+  readonly listenToChunkWrites = this.chunkListeners.add;
+
+  noteChunkWrite(): void {
+    this.chunkWrites += 1;
+    this.chunkListeners.notify();
+  }
 
   /** Notifies all listeners. Changes that follow within a short time cause one more notification. */
   announce(): void {
@@ -320,7 +328,9 @@ class SharedStore extends ReplicaStore {
   }
 
   override writeBlobs(chunks: readonly Chunk[]): Promise<number> {
-    return this.lock.write(() => super.writeBlobs(chunks)).finally(() => this.shared.chunkWrites++);
+    return this.lock
+      .write(() => super.writeBlobs(chunks))
+      .finally(() => this.shared.noteChunkWrite());
   }
 }
 

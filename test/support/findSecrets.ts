@@ -2,13 +2,16 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
-import { crc32 } from 'node:zlib';
+import { brotliDecompressSync, crc32 } from 'node:zlib';
 import { decodeCanonical } from '../../src/core/encoding/canonical.js';
 import { nodeDeflate } from '../../src/node/deflate.js';
 import { AppendOnlyTree } from '../../src/node/index/appendOnlyTree.js';
 import { decodeTreeHeader, TREE_HEADER_BYTES } from '../../src/node/index/treeHeader.js';
 import { unseal } from '../../src/repo/log/sealed.js';
 import { unsealSegment } from '../../src/sync/storage/segment.js';
+import type { Storage } from '../../src/core/ports.js';
+import { FormCodec } from '../../src/repo/blobs/forms.js';
+import { readPackTable } from '../../src/repo/blobs/packs.js';
 
 export type NamedBytes = readonly [name: string, bytes: Uint8Array];
 
@@ -52,6 +55,7 @@ export function findSecrets(
 function opened(name: string, bytes: Buffer, keys: readonly Uint8Array[]): Buffer[] {
   if (name.endsWith('.segz')) return [Buffer.from(unseal(bytes, nodeDeflate).stream)];
   if (bytes.toString('latin1', 4, 11) === 'wn/tree') return [bytes, ...valuesOfIndex(bytes)];
+  if (/blobs\/forms\/\w+\.pack$/.test(name)) return [bytes, ...bodiesOfForms(name, bytes)];
   if (name.endsWith('.segments')) {
     const cached = decodeCanonical(bytes, bytes.length) as [string, Uint8Array][];
     return cached.flatMap(([inner, content]) => opened(inner, Buffer.from(content), keys));
@@ -63,6 +67,16 @@ function opened(name: string, bytes: Buffer, keys: readonly Uint8Array[]): Buffe
   }
   const receipt = /wn-receipt-1\.([\w\n-]+)/.exec(bytes.toString('latin1'))?.[1];
   return receipt === undefined ? [bytes] : [bytes, Buffer.from(receipt, 'base64url')];
+}
+
+/** A compressed chunk's content, and the new bytes of a delta. */
+function bodiesOfForms(name: string, pack: Buffer): Buffer[] {
+  const storage = { readSync: (_: string, from: number, to: number) => pack.subarray(from, to) };
+  const forms = new FormCodec(nodeDeflate, { crc32 });
+  return (readPackTable(storage as unknown as Storage, name) ?? []).flatMap(({ offset, length }) => {
+    const form = forms.parse(pack.subarray(offset, offset + length));
+    return form?.isCompressed ? [brotliDecompressSync(form.body)] : [];
+  });
 }
 
 function* valuesOfIndex(file: Buffer): Iterable<Buffer> {

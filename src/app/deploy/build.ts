@@ -11,6 +11,7 @@ import { encodeBlobRef } from '../../repo/blobs/api.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import {
+  blobAt,
   storeExactContent,
   type ExactFile,
   type ExactFiles,
@@ -32,6 +33,7 @@ import { fileHash, renderNode } from '../../tree/text/renderFile.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { openFolder } from '../workspace/openFolder.js';
+import { NO_PROGRESS } from '../../core/progress.js';
 
 const PATHS_NAMED_MAX = 5;
 
@@ -191,8 +193,12 @@ export class Build {
   private async store(replica: Replica, path: string, size: number, hash: string): Promise<Value> {
     const file = readFileBytes(this.disk, path, size);
     if (file?.hash !== hash) throw this.changed(path);
-    if (file.bytes !== null) return storeExactContent(replica, path, file.bytes);
-    return encodeBlobRef(await replica.blobs.store(file.pieces(), size)) as Value;
+    const released = joinPath(this.source.folder, path);
+    if (file.bytes !== null) return storeExactContent(replica, released, file.bytes);
+    const earlier = blobAt(replica, released);
+    return encodeBlobRef(
+      await replica.blobs.store(file.pieces(), size, NO_PROGRESS, earlier),
+    ) as Value;
   }
 
   private refuseSecrets(secrets: ReadonlyMap<string, readonly string[]>): void {

@@ -1,7 +1,11 @@
-/** A command compresses a large change when it ends. A server does that once no more of it arrives. */
+/** A command compresses a large change and received chunks when it ends. A server does that once no more of it arrives. */
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import { WnError } from '../../core/errors.js';
 import type { SharedReplica } from '../../sync/shared.js';
+import { LOCK_TIMEOUT_MS } from '../../core/limits.js';
+import { sleep } from '../../core/retry.js';
+import { dueRepack, repack } from '../../repo/upkeep/api.js';
+import { interruptedError } from '../workspace/failure.js';
 
 const IDLE_MS = 2_000;
 
@@ -13,9 +17,17 @@ export function compressWhenIdle(
   const { replica } = shared;
   const { clock } = replica.ports;
   let idleAtMs = 0;
+  let isStopped = false;
+  const inTurn = async <T>(step: () => Promise<T>): Promise<T> => {
+    await sleep(clock, 0);
+    if (isStopped) throw interruptedError();
+    return shared.write(() => replica.transact(step, LOCK_TIMEOUT_MS, false));
+  };
   const compress = async (): Promise<number | void> => {
     const leftMs = idleAtMs - clock.monotonicMs();
     if (leftMs > 0) return leftMs;
+    const scope = await shared.read(() => dueRepack(replica));
+    if (scope !== null) await repack(replica, scope, inTurn);
     if (!replica.indexCopy.hasLargeChange) return;
     // Folds no pending commits, because nobody would announce them.
     await shared.write(() => replica.transact(() => replica.indexCopy.saveIfDue(), 0, false));
@@ -24,10 +36,19 @@ export function compressWhenIdle(
   const task = new BackgroundTask(clock, compress, (error) => {
     if (!(error instanceof WnError)) onBug(error);
   });
-  const stopListening = shared.listenPromptly(() => {
-    if (!replica.indexCopy.hasLargeChange) return;
+  const putOff = (): void => {
     idleAtMs = clock.monotonicMs() + IDLE_MS;
     task.schedule(IDLE_MS);
+  };
+  const stopListening = shared.listenPromptly(() => {
+    if (replica.indexCopy.hasLargeChange) putOff();
   });
-  return () => (stopListening(), task.stop());
+  const stopListeningToChunks = shared.listenToChunkWrites(putOff);
+  if (dueRepack(replica) !== null) putOff();
+  return () => {
+    isStopped = true;
+    stopListening();
+    stopListeningToChunks();
+    return task.stop();
+  };
 }

@@ -301,7 +301,7 @@ export async function dropOldVersions(
     unconfirmed = answer.left;
   }
   const sizeOf = (hashes: Iterable<string>): number =>
-    [...hashes].reduce((sum, hash) => sum + replica.blobs.sizeOf(hash), 0);
+    [...hashes].reduce((sum, hash) => sum + replica.blobs.storedSizeOf(hash), 0);
   const result = { freed: 0, unconfirmed: sizeOf(unconfirmed), failed };
   if (unconfirmed.size === candidates.size) return result;
   return replica.transact(async () => {
@@ -310,14 +310,17 @@ export async function dropOldVersions(
     const dropped = new Set(
       unused.filter((hash) => candidates.has(hash) && !unconfirmed.has(hash)),
     );
-    const freed = sizeOf(dropped);
     await replica.configure((config) => ({
       ...config,
       oldVersionsUpToMs: Math.max(endedByMs, config.oldVersionsUpToMs ?? 0),
     }));
     await markLaggingRemotes(replica, keepers);
-    await dropChunks(replica, dropped, replica.progress);
-    return { ...result, freed, ...(freed > 0 && { keptAt: keepers.map(({ name }) => name) }) };
+    const freed = await dropChunks(replica, dropped, replica.progress);
+    return {
+      ...result,
+      freed,
+      ...(dropped.size > 0 && { keptAt: keepers.map(({ name }) => name) }),
+    };
   }, context.lockTimeoutMs);
 }
 

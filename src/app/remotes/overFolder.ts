@@ -170,7 +170,7 @@ export async function openFolderRemote(
       hint: say`remove it: ${wn('remote remove', [remote.name])}`,
     });
   }
-  const there = await openRepositoryAt(contextAsDeviceOf(context, location), location);
+  const there = await openRepositoryAt(contextAsDeviceOf(context, location), location, true, true);
   if (there.replica.ws === here.replica.ws) return there;
   await there.close();
   throw new WnError('unreachable', `${folder} holds another workspace`, {

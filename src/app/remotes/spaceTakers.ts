@@ -141,7 +141,9 @@ export async function measureFiles(
     for (const ref of [...refs.values()].sort((a, b) => +isCurrent(b) - +isCurrent(a))) {
       const chunks = blobs.chunksOf(ref) ?? [ref.hash];
       const fresh = chunks.filter((hash) => counted.size < counted.add(hash).size);
-      const bytes = Math.round((ref.size * fresh.length) / Math.max(1, chunks.length));
+      const bytesOf = (hash: string): number =>
+        blobs.storedSizeOf(hash) || ref.size / chunks.length;
+      const bytes = Math.round(fresh.reduce((sum, hash) => sum + bytesOf(hash), 0));
       add(node, isCurrent(ref), bytes, isRefused(ref) ? bytes : 0);
     }
   }

@@ -48,8 +48,10 @@ export async function measureLargeFiles(
   const counted = new Set<string>();
   const newBytesOf = (ref: BlobRef): number => {
     let bytes = 0;
-    for (const hash of blobs.chunksOf(ref) ?? []) {
-      if (counted.size < counted.add(hash).size) bytes += blobs.sizeOf(hash);
+    const fresh = (blobs.chunksOf(ref) ?? []).filter((hash) => !counted.has(hash));
+    // The start of a chain stays as long as its newest version does, so it counts for that one.
+    for (const hash of [...fresh, ...blobs.chains.endsOf(fresh)]) {
+      if (counted.size < counted.add(hash).size) bytes += blobs.storedSizeOf(hash);
     }
     return bytes;
   };

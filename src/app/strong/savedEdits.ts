@@ -445,7 +445,7 @@ async function valueToWrite(
     : rendered?.type === 'file'
       ? rendered.read()
       : null;
-  const value = bytes === null ? text : ((await wholeContentValue(replica, bytes)) as Value);
+  const value = bytes === null ? text : ((await wholeContentValue(replica, bytes, node)) as Value);
   return { type: register.number, value };
 }
 

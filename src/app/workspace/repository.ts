@@ -94,6 +94,7 @@ import type { View } from '../../repo/view.js';
 import { entryByKey } from '../../repo/spelling.js';
 import { presentPath, storedPath } from '../../tree/paths/typedPath.js';
 import { TypedPaths } from './typedPaths.js';
+import { repackArrived } from '../../repo/upkeep/api.js';
 
 export class Repository implements RepositorySession {
   readonly typed: TypedPaths;
@@ -224,8 +225,9 @@ export class Repository implements RepositorySession {
     await this.work.flushGroup();
   }
 
-  afterAction(): Promise<void> {
-    return this.arrivals.settleIfNoted();
+  async afterAction(): Promise<void> {
+    await this.arrivals.settleIfNoted();
+    if (this.replica.hasTakenRawChunks) await repackArrived(this.replica);
   }
 
   async close(): Promise<void> {
@@ -307,10 +309,15 @@ export async function openRepositoryAt(
   context: Context,
   location: RepositoryLocation,
   heals = true,
+  isRemote = false,
 ): Promise<Repository> {
   const home = (): string => anchorHomeOf(location) ?? deviceHomeFolder(context.env);
   const signer = deviceSigner(context, location);
-  const ports = Object.assign(createDiskPorts(context, location, home), { heals, signer });
+  const ports = Object.assign(createDiskPorts(context, location, home), {
+    heals,
+    signer,
+    isRemote,
+  });
   await checkBeforeOpening(ports, location);
   const replica = await openReplica(ports, context.lockTimeoutMs).catch((error: unknown) => {
     const isReadOnly = hasCode(error, 'read_only', 'disk_full');

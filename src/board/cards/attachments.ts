@@ -235,7 +235,7 @@ async function storeContent(
   const whole =
     bytes === null
       ? encodeBlobRef(await replica.blobs.store(piecesOf(received), size))
-      : await wholeContentValue(replica, bytes);
+      : await wholeContentValue(replica, bytes, null);
   await replica.flush(null);
   return { whole: asValue(whole) };
 }

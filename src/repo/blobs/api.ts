@@ -7,6 +7,8 @@ export {
   type ChunkSpan,
   encodeBlobRef,
 } from './blobs.js';
+export { parseFormHead } from './forms.js';
+export { formForPeer } from './transfer.js';
 export { decodeChunkList, hashesInList } from './chunkLists.js';
 export {
   blobRefsInOps,

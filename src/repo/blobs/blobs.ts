@@ -11,25 +11,16 @@ import { chunkBoundaries } from '../../core/model/chunker.js';
 import type { WindowCutter } from '../../core/model/cutWindow.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
 import { WnError, orNull, unlessBadSector } from '../../core/errors.js';
-import type { Path, Rng, Storage } from '../../core/ports.js';
-import { key, type Tables } from '../index/tables.js';
+import type { Path, Rng } from '../../core/ports.js';
+import type { Tables } from '../index/tables.js';
 import {
-  findPackedChunk,
   FINGERPRINT_KEY_BYTES,
   fingerprintOf,
   fingerprintWith,
   indexFingerprint,
   matchesFingerprint,
-  indexedChunkFiles,
-  indexPackedChunks,
-  indexSingleChunk,
-  isPack,
   readPackRange,
-  readPackTable,
   groupAdjacentChunks,
-  singleChunkPath,
-  writePack,
-  type PackedChunk,
 } from './packs.js';
 import type { Chunk } from '../history/transfer.js';
 import { hex, record, uint, type Codec } from '../../core/encoding/codec.js';
@@ -41,12 +32,14 @@ import {
   encodeChunkList,
   type ChunkList,
 } from './chunkLists.js';
+import { ChunkStore, type ChunkPorts, type WrittenChunks } from './chunkStore.js';
 import { PackWriter } from './packWriter.js';
 import { ChunkPins } from './pins.js';
 import { cutInSharedWindows } from './sharedWindows.js';
+import { VersionEncoder } from './versionEncoder.js';
 import { ITEMS_PER_STEP, NO_PROGRESS, type ProgressPort } from '../../core/progress.js';
 import { DAMAGE_HINT } from '../log/records.js';
-import { checkRoom, hasRoomFor, takeRoom, type RoomPort } from '../../core/model/room.js';
+import { checkRoom, hasRoomFor } from '../../core/model/room.js';
 
 export interface BlobRef {
   readonly size: number;
@@ -68,6 +61,7 @@ export interface BlobOutline {
   readonly size: number;
   readonly hash: string;
   readonly chunks: readonly ChunkSpan[];
+  readonly earlier: BlobRef | null;
 }
 
 const WINDOW_BYTES = 8 * CHUNK_BYTES_MAX;
@@ -100,129 +94,32 @@ export function decodeBlobRef(value: Canonical): BlobRef | null {
   return Array.isArray(value) ? orNull(() => REF.decode(value as Canonical)) : null;
 }
 
-/** Chunks on disk, and the positions of those in packs. */
-export interface StoredChunks {
-  readonly hashes: readonly string[];
-  readonly packed: readonly PackedChunk[];
-  /** A chunk that was written to a file of its own. */
-  readonly single?: string;
+interface BlobPorts extends ChunkPorts {
+  readonly cutWindow: WindowCutter;
+  readonly rng: Rng;
 }
 
-type BlobPacks = PackWriter<Omit<StoredChunks, 'hashes'>>;
-
-export class Blobs {
-  /** Chunks that this process couldn't read. They count as missing until they are examined. */
-  private readonly damaged = new Set<string>();
-  private sharedPacks: BlobPacks | null = null;
+export class Blobs extends ChunkStore {
+  private sharedPacks: PackWriter<WrittenChunks> | null = null;
   readonly pins: ChunkPins;
 
   constructor(
-    private readonly storage: Storage,
-    private readonly tables: Tables,
-    private readonly cutWindow: WindowCutter,
-    private readonly onDamage: (file: Path) => void,
-    private readonly rng: Rng,
-    private readonly room?: RoomPort,
+    protected override readonly ports: BlobPorts,
+    tables: Tables,
+    onDamage: (file: Path) => void,
   ) {
-    this.pins = new ChunkPins(storage);
+    super(ports, tables, onDamage);
+    this.pins = new ChunkPins(ports.storage);
   }
 
-  get hasMetDamage(): boolean {
-    return this.damaged.size > 0;
-  }
-
-  holds(hash: string): boolean {
-    if (this.damaged.has(hash)) return false;
-    if (findPackedChunk(this.tables, hash) !== null) return true;
-    if (this.storage.readSync(singleChunkPath(hash), 0, 0) !== null) return true;
-    if (this.tables.has(key.packed(hash))) this.onDamage(singleChunkPath(hash));
-    return false;
-  }
-
-  /** 0 for a chunk that isn't here. */
-  sizeOf(hash: string): number {
-    return findPackedChunk(this.tables, hash)?.length ?? this.read(hash)?.byteLength ?? 0;
-  }
-
-  /** Null for a chunk that is missing or doesn't match its hash. The result may be part of `buffer`. */
-  read(hash: string, buffer?: Uint8Array): Uint8Array | null {
-    const packed = findPackedChunk(this.tables, hash);
-    const file = packed?.file ?? singleChunkPath(hash);
-    const bytes = unlessBadSector(() =>
-      packed === null ? this.storage.readSync(file) : readPackRange(this.storage, packed, buffer),
-    );
-    if (bytes !== null && hashHex('wn/blob/1', bytes) === hash) return bytes;
-    if (bytes === null && this.tables.has(key.packed(hash))) {
-      // A sweep in another process may have just moved the chunk to a new pack, or freed it.
-      this.tables.renew();
-      const moved = findPackedChunk(this.tables, hash);
-      if (moved !== null && moved.file !== file) return this.read(hash);
-    }
-    if (bytes === null && !this.tables.has(key.packed(hash))) return null;
-    this.damaged.add(hash);
-    this.onDamage(file);
-    return null;
-  }
-
-  /** Call this once the index says again which chunks are here. */
-  forgetDamaged(): void {
-    this.damaged.clear();
-  }
-
-  /**
-   * Stores the chunks that match their hash. They are durable once this resolves, but readers find
-   * those in a pack only after `note` has indexed them.
-   */
-  async write(chunks: readonly Chunk[]): Promise<StoredChunks> {
-    const good = chunks.filter(({ hash, bytes }) => hashHex('wn/blob/1', bytes) === hash);
-    const kept = await this.keep(good.filter(({ hash }) => !this.holds(hash)));
-    return { hashes: good.map(({ hash }) => hash), ...kept };
-  }
-
-  /**
-   * Writes a single chunk to its own file, and several to a pack. Another process that writes the
-   * same file writes the same bytes. Throws `disk_full` before the reserve.
-   */
-  private async keep(chunks: readonly Chunk[]): Promise<Omit<StoredChunks, 'hashes'>> {
-    // Callers have checked large files as a whole, so this is only the last limit.
-    const bytes = chunks.reduce((sum, chunk) => sum + chunk.bytes.byteLength, 0);
-    takeRoom(this.room, bytes, 0);
-    const [first, second] = chunks;
-    if (second !== undefined) return { packed: await writePack(this.storage, chunks) };
-    if (first === undefined) return { packed: [] };
-    await this.storage.replace(singleChunkPath(first.hash), first.bytes);
-    return { packed: [], single: first.hash };
-  }
-
-  /** Adds the result of `write` to the index. Needs the writer lock. */
-  note({ packed, single }: Omit<StoredChunks, 'hashes'>): void {
-    indexPackedChunks(this.tables, packed);
-    for (const { hash } of packed) this.damaged.delete(hash);
-    if (single === undefined) return;
-    if (this.damaged.delete(single)) this.tables.remove(key.packed(single));
-    indexSingleChunk(this.tables, single);
-  }
-
-  /** Adds the packs and single chunks that the index lacks. */
-  async indexFiles(): Promise<void> {
-    const indexed = indexedChunkFiles(this.tables);
-    for (const file of await this.storage.list('blobs')) {
-      if (indexed.has(file)) continue;
-      const name = file.slice(file.lastIndexOf('/') + 1);
-      if (isPack(file)) indexPackedChunks(this.tables, readPackTable(this.storage, file) ?? []);
-      else if (/^[0-9a-f]{64}$/.test(name)) indexSingleChunk(this.tables, name);
-    }
-  }
-
-  /** False if the index refers to a file that is gone. */
-  async hasIndexedFiles(): Promise<boolean> {
-    const files = new Set(await this.storage.list('blobs'));
-    return [...indexedChunkFiles(this.tables)].every((file) => files.has(file));
+  /** Chooses the forms for a content of `size` bytes, whose previous version is `earlier`. */
+  encoderFor(earlier: BlobRef | null, size: number): VersionEncoder {
+    return new VersionEncoder(this, (earlier && this.chunksOf(earlier)) ?? [], size);
   }
 
   /**
    * Cuts a content of `size` bytes into chunks and stores them; durable once resolved. Needs the
-   * writer lock. Holds two packs in memory at most. `earlier` is a similar content, which saves time.
+   * writer lock. Holds two packs in memory at most. `earlier` is the previous version, on which deltas build.
    */
   async store(
     pieces: Iterable<Uint8Array>,
@@ -235,7 +132,7 @@ export class Blobs {
       earlier === null && size >= FINGERPRINTED_BYTES_MIN
         ? this.cutInParallel(pieces, size, whole)
         : this.cut(pieces, size, earlier, whole);
-    const stored = await this.storeChunks(cut, size, progress, ({ bytes }) => bytes);
+    const stored = await this.storeChunks(cut, size, progress, ({ bytes }) => bytes, earlier);
     return this.pinned({ ...stored, hash: whole.hex() });
   }
 
@@ -248,24 +145,27 @@ export class Blobs {
     await this.sharedPacks.run(work).finally(() => (this.sharedPacks = null));
   }
 
-  private packWriter(bytesMax?: number): BlobPacks {
+  private packWriter(bytesMax?: number): PackWriter<WrittenChunks> {
     return new PackWriter(
-      (chunks) => this.keep(chunks),
+      (chunks) => this.write(chunks),
       (stored) => this.note(stored),
       bytesMax,
     );
   }
 
   /** Like `store`, but doesn't wait for the disk during `withSharedPacks`. */
-  async storeSoon(bytes: Uint8Array): Promise<BlobRef> {
+  async storeSoon(bytes: Uint8Array, earlier: BlobRef | null = null): Promise<BlobRef> {
     const packs = this.sharedPacks;
     const size = bytes.byteLength;
-    if (packs === null || size > SHARING_BYTES_MAX) return this.store([bytes], size);
+    if (packs === null || size > SHARING_BYTES_MAX)
+      return this.store([bytes], size, NO_PROGRESS, earlier);
+    const encoder = this.encoderFor(earlier, size);
     const chunks: string[] = [];
     for (const [start, end] of chunkBoundaries(bytes)) {
       const chunk = chunkOf(bytes.subarray(start, end));
       chunks.push(chunk.hash);
-      if (!packs.has(chunk.hash) && !this.holds(chunk.hash)) await packs.add(chunk);
+      if (packs.has(chunk.hash) || this.holds(chunk.hash)) encoder.pass(chunk.hash, start);
+      else await packs.add(encoder.encode(chunk, start));
     }
     return this.pinned({ size, hash: hashHex('wn/file/1', bytes), chunks });
   }
@@ -280,12 +180,13 @@ export class Blobs {
       length,
       fingerprint,
     }));
-    return { size, hash: whole.hex(), chunks };
+    return { size, hash: whole.hex(), chunks, earlier };
   }
 
   /** True if a content of this size fits even if all of its chunks are new. */
   hasRoomFor(size: number): boolean {
-    return this.room === undefined || hasRoomFor(this.room.read(), size);
+    const { room } = this.ports;
+    return room === undefined || hasRoomFor(room.read(), size);
   }
 
   /**
@@ -293,17 +194,19 @@ export class Blobs {
    * `disk_full` before it stores anything, if those chunks don't fit.
    */
   async storeOutlined(
-    { size, hash, chunks }: BlobOutline,
+    { size, hash, chunks, earlier }: BlobOutline,
     progress: ProgressPort,
     read: (chunk: ChunkSpan) => Uint8Array,
   ): Promise<BlobRef> {
-    if (this.room !== undefined && !this.hasRoomFor(size)) {
+    const { room } = this.ports;
+    if (room !== undefined && !this.hasRoomFor(size)) {
       const lengths = new Map(chunks.map((chunk) => [chunk.hash, chunk.length]));
       let newBytes = 0;
       for (const [chunk, length] of lengths) if (!this.holds(chunk)) newBytes += length;
-      checkRoom(this.room.read(), newBytes);
+      checkRoom(room.read(), newBytes);
     }
-    return this.pinned({ ...(await this.storeChunks(chunks, size, progress, read)), hash });
+    const stored = await this.storeChunks(chunks, size, progress, read, earlier);
+    return this.pinned({ ...stored, hash });
   }
 
   private async pinned(ref: BlobRef): Promise<BlobRef> {
@@ -316,7 +219,9 @@ export class Blobs {
     size: number,
     progress: ProgressPort,
     read: (span: Span) => Uint8Array,
+    earlier: BlobRef | null,
   ): Promise<Omit<BlobRef, 'hash'>> {
+    const encoder = this.encoderFor(earlier, size);
     const chunks: string[] = [];
     const fingerprints = new Map<string, Uint8Array>();
     const packs = this.packWriter(size);
@@ -324,12 +229,13 @@ export class Blobs {
     let list: string | undefined;
     await packs.run(async () => {
       for await (const span of spans) {
-        const { hash, length, fingerprint } = span;
+        const { hash, start, length, fingerprint } = span;
         stored += length;
         progress.countChunkBytes?.(length);
         if (chunks.push(hash) % (packs.isWriting ? CHUNKS_PER_TURN : ITEMS_PER_STEP) === 0)
           await progress.step('storing', stored, size);
-        if (!packs.has(hash) && !this.holds(hash)) await packs.add({ hash, bytes: read(span) });
+        if (packs.has(hash) || this.holds(hash)) encoder.pass(hash, start);
+        else await packs.add(encoder.encode({ hash, bytes: read(span) }, start));
         if (fingerprint !== undefined) fingerprints.set(hash, fingerprint);
         // A fingerprint waits only until its chunk is in the index. Those of 2 GB would take 4 MB.
         for (const [oldest, waiting] of fingerprints) {
@@ -341,7 +247,9 @@ export class Blobs {
       if (chunks.length <= INLINE_CHUNKS_MAX) return [];
       const listed = encodeChunkList(chunks);
       list = listed.list.hash;
-      return [...listed.parts, listed.list].filter(({ hash }) => !this.holds(hash));
+      return [...listed.parts, listed.list]
+        .filter(({ hash }) => !this.holds(hash))
+        .map((chunk) => encoder.encodeOn(chunk, listChunkOf(earlier)));
     });
     for (const [hash, fingerprint] of fingerprints)
       indexFingerprint(this.tables, hash, fingerprint);
@@ -359,7 +267,8 @@ export class Blobs {
     whole: { update(bytes: Uint8Array): unknown },
   ): Generator<Chunk & ChunkSpan> {
     const firstChunkOf = this.chunkFinder(earlier);
-    const secret = size < FINGERPRINTED_BYTES_MIN ? null : this.rng.bytes(FINGERPRINT_KEY_BYTES);
+    const secret =
+      size < FINGERPRINTED_BYTES_MIN ? null : this.ports.rng.bytes(FINGERPRINT_KEY_BYTES);
     const window = Buffer.allocUnsafe(Math.min(size, WINDOW_BYTES));
     let [start, filled] = [0, 0];
     function* takeUntil(restMax: number): Generator<Chunk & ChunkSpan> {
@@ -391,8 +300,8 @@ export class Blobs {
     size: number,
     whole: { update(bytes: Uint8Array): unknown },
   ): AsyncGenerator<Chunk & ChunkSpan> {
-    const secret = this.rng.bytes(FINGERPRINT_KEY_BYTES);
-    const chunks = cutInSharedWindows(firstBytesOf(pieces, size), secret, this.cutWindow);
+    const secret = this.ports.rng.bytes(FINGERPRINT_KEY_BYTES);
+    const chunks = cutInSharedWindows(firstBytesOf(pieces, size), secret, this.ports.cutWindow);
     for await (const { hash, bytes, start, length, checksum } of chunks) {
       whole.update(bytes);
       yield { hash, bytes, start, length, fingerprint: fingerprintWith(secret, checksum) };
@@ -484,9 +393,14 @@ export class Blobs {
       if (soon) this.storage.prefetch?.(soon.file, soon.offset, soon.offset + soon.length);
       const bytes = place && unlessBadSector(() => readPackRange(this.storage, place, buffer));
       if (bytes !== null) yield bytes;
-      else for (const hash of hashes) yield this.read(hash);
+      else for (const hash of hashes) yield this.readUnchecked(hash) ?? this.read(hash);
     }
   }
+}
+
+/** The chunk that lists a blob's chunks, if the blob has one. */
+export function listChunkOf(ref: BlobRef | null): readonly string[] {
+  return ref !== null && 'list' in ref.chunks ? [ref.chunks.list] : [];
 }
 
 /** Reads on to the end, because a source may report a fault only there. */

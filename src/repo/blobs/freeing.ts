@@ -1,8 +1,8 @@
 /** Keeps the index true while a sweep removes files of chunks beside other processes. */
 import type { Storage } from '../../core/ports.js';
 import { key, type Tables } from '../index/tables.js';
-import type { Blobs, StoredChunks } from './blobs.js';
-import { indexedChunkFiles, indexedChunksIn, singleChunkPath } from './packs.js';
+import type { ChunkStore } from './chunkStore.js';
+import { indexedChunkFiles, indexedChunksIn } from './packs.js';
 
 /** While this file exists, the index may name files that a sweep has removed. */
 const FREEING_MARK = 'index/freeing';
@@ -20,19 +20,17 @@ export function wasFreeingInterrupted(storage: Storage): boolean {
 }
 
 /** Takes the missing files out of the index, or a commit would rely on them. Needs the writer lock. */
-export async function finishFreeing(storage: Storage, tables: Tables): Promise<void> {
+export async function finishFreeing(
+  storage: Storage,
+  tables: Tables,
+  chunks: ChunkStore,
+): Promise<void> {
   const gone = new Set(indexedChunkFiles(tables));
   for (const file of await storage.list('blobs')) gone.delete(file);
   for (const { hash } of indexedChunksIn(tables, gone)) tables.remove(key.packed(hash));
+  // A repack may have written the files that replace them.
+  await chunks.indexFiles();
+  chunks.chains.forgetOrphans();
   tables.flush();
   await storage.remove(FREEING_MARK);
-}
-
-/** False if a sweep has taken any of the chunks since `Blobs.write`. Needs the writer lock. */
-export function areStillStored(storage: Storage, blobs: Blobs, stored: StoredChunks): boolean {
-  const { hashes, packed, single } = stored;
-  const file = packed[0]?.file ?? (single && singleChunkPath(single));
-  if (file !== undefined && storage.readSync(file, 0, 0) === null) return false;
-  const written = new Set([single, ...packed.map(({ hash }) => hash)]);
-  return hashes.every((hash) => written.has(hash) || blobs.holds(hash));
 }

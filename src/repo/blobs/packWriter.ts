@@ -35,11 +35,11 @@ export class PackWriter<Result> {
   }
 
   /** Copies the bytes. May throw the error of an earlier write. */
-  async add({ hash, bytes }: Chunk): Promise<void> {
+  async add({ hash, bytes, isForm }: Chunk): Promise<void> {
     const pack = (this.filling ??= this.newPack());
     const copy = pack.buffer.subarray(pack.bytes, (pack.bytes += bytes.byteLength));
     copyShared(bytes, copy);
-    pack.chunks.set(hash, { hash, bytes: copy });
+    pack.chunks.set(hash, { hash, bytes: copy, isForm });
     if (pack.bytes < PACK_BYTES_TARGET) return;
     const former = this.writing;
     // Begins before the former write has ended, which by now mostly waits for its disk sync.

@@ -4,22 +4,38 @@
  * chunks itself, so that the index can be rebuilt.
  *
  *   pack  = record(table) chunk*
- *   table = CBOR [[hash, length]…]
+ *   table = CBOR [[hash, length] | [hash, length of the form, size of the chunk, is a delta?]…]
  *
- * `core/model/frame.ts` defines records. A pack's name is the hash of its table, and its content never
- * changes.
+ * `core/model/frame.ts` defines records. A pack's name is the hash of its table and its forms, and its
+ * content never changes.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { concat, equalBytes, fromHex, toHex } from '../../core/bytes.js';
-import { hashHex, secretChecksum } from '../../core/model/crypto.js';
+import { hashOfPieces, secretChecksum } from '../../core/model/crypto.js';
 import { orNull } from '../../core/errors.js';
 import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { key, type Key, type Tables } from '../index/tables.js';
 import type { Chunk } from '../history/transfer.js';
-import { hex, list, record, uint } from '../../core/encoding/codec.js';
+import { hex, list, optional, record, uint } from '../../core/encoding/codec.js';
+import { parseFormHead } from './forms.js';
 
+export const CHUNKS_FOLDER: Path = 'blobs';
 export const PACKS_FOLDER: Path = 'blobs/packs';
+/**
+ * Packs with forms have names that 0.9.0 takes for somebody else's. A process of that version that
+ * still has the copy open would otherwise set them aside as damaged.
+ */
+export const FORM_PACKS_FOLDER: Path = 'blobs/forms';
+const FORM_PACK_ENDING = '.pack';
+
+function packPath(name: string, hasForms: boolean): Path {
+  return hasForms ? `${FORM_PACKS_FOLDER}/${name}${FORM_PACK_ENDING}` : `${PACKS_FOLDER}/${name}`;
+}
+
+function isFormPack(file: Path): boolean {
+  return file.startsWith(`${FORM_PACKS_FOLDER}/`) && file.endsWith(FORM_PACK_ENDING);
+}
 
 /** The file of a chunk that isn't in a pack. */
 export function singleChunkPath(hash: string): Path {
@@ -27,7 +43,7 @@ export function singleChunkPath(hash: string): Path {
 }
 
 export function isPack(file: Path): boolean {
-  return file.startsWith(`${PACKS_FOLDER}/`);
+  return file.startsWith(`${PACKS_FOLDER}/`) || isFormPack(file);
 }
 
 /** A range of bytes in a pack. */
@@ -40,11 +56,18 @@ interface PackRange {
 /** The position of a chunk. */
 export interface PackedChunk extends PackRange {
   readonly hash: string;
+  /** Set unless the chunk is stored raw. A pack's table only says whether `deltas` is above 0. */
+  readonly form?: { readonly size: number; readonly deltas: number } | undefined;
 }
 
 const TABLE = list(
   'chunks of a pack',
-  record('chunk of a pack', { hash: hex('hash'), length: uint('length') }),
+  record('chunk of a pack', {
+    hash: hex('hash'),
+    length: uint('length'),
+    size: optional(uint('size')),
+    deltas: optional(uint('is a delta')),
+  }),
 );
 
 /** Writes chunks into a new pack. Durable once resolved; the caller adds it to the index. */
@@ -52,9 +75,16 @@ export async function writePack(
   storage: Storage,
   chunks: readonly Chunk[],
 ): Promise<readonly PackedChunk[]> {
-  const held = chunks.map(({ hash, bytes }) => ({ hash, length: bytes.byteLength }));
+  const held = chunks.map(({ hash, bytes, isForm }) => {
+    const length = bytes.byteLength;
+    if (!isForm) return { hash, length };
+    // A damaged form is copied as it is, so that its reader finds the damage.
+    const { size = 0, bases = [] } = parseFormHead(bytes) ?? {};
+    return { hash, length, size, deltas: Math.min(1, bases.length) };
+  });
   const table = encodeCanonical(TABLE.encode(held));
-  const file = `${PACKS_FOLDER}/${hashHex('wn/blob/1', table)}`;
+  const forms = chunks.flatMap(({ bytes, isForm }) => (isForm ? [bytes] : []));
+  const file = packPath(hashOfPieces('wn/blob/1', [table, ...forms]), forms.length > 0);
   await storage.replace(file, [encodeRecord(table), ...chunks.map(({ bytes }) => bytes)]);
   return parsePackTable(file, table);
 }
@@ -73,9 +103,10 @@ export function readPackTable(storage: Storage, file: Path): readonly PackedChun
 
 function parsePackTable(file: Path, table: Uint8Array): readonly PackedChunk[] {
   let offset = RECORD_HEAD_BYTES + table.byteLength;
-  return TABLE.decode(decodeCanonical(table)).map(({ hash, length }) => {
+  return TABLE.decode(decodeCanonical(table)).map(({ hash, length, size, deltas = 0 }) => {
     offset += length;
-    return { hash, file, offset: offset - length, length };
+    const place = { hash, file, offset: offset - length, length };
+    return size === undefined ? place : { ...place, form: { size, deltas } };
   });
 }
 
@@ -88,22 +119,52 @@ export function readPackRange(
   return bytes?.byteLength === length ? bytes : null;
 }
 
-// Index records: the pack's name, offset u32, length u32. A chunk outside of packs has one byte, so
-// that the loss of its file is noticed. A packed chunk's fingerprint may follow: a random key, and
-// the chunk's `secretChecksum` under that key.
+// Index records: the pack's name, offset u32, length u24, flags u8, and for a form the chunk's size
+// u24 and its deltas u8. A packed chunk's fingerprint may follow: a random key, and the chunk's
+// `secretChecksum` under that key. A chunk outside of packs has only the flags, so that the loss of
+// its file is noticed.
 
 const NAME_BYTES = 32;
 const PLACE_BYTES = NAME_BYTES + 8;
+const FORM_PLACE_BYTES = PLACE_BYTES + 4;
+const [IN_FORM_PACK, IS_FORM, IS_RAW_BASE] = [1, 2, 4];
 export const FINGERPRINT_KEY_BYTES = 16;
 
-export function indexPackedChunks(tables: Tables, packed: readonly PackedChunk[]): void {
-  for (const { hash, file, offset, length } of packed) {
-    const value = Buffer.allocUnsafe(PLACE_BYTES);
-    value.set(fromHex(file.slice(PACKS_FOLDER.length + 1)));
-    value.writeUInt32LE(offset, NAME_BYTES);
-    value.writeUInt32LE(length, NAME_BYTES + 4);
-    tables.put(key.packed(hash), value);
-  }
+function flagsAt(value: Uint8Array): number {
+  return Math.min(value.length, PLACE_BYTES) - 1;
+}
+
+function hasFlag(value: Uint8Array | undefined, flag: number): boolean {
+  return value !== undefined && (value[flagsAt(value)]! & flag) !== 0;
+}
+
+function placeBytesOf(value: Uint8Array): number {
+  return hasFlag(value, IS_FORM) ? FORM_PLACE_BYTES : PLACE_BYTES;
+}
+
+/** Only for `Chains`, which knows when a row may be written. */
+export function indexPackedChunk(tables: Tables, packed: PackedChunk): void {
+  const { hash, file, offset, length, form } = packed;
+  const value = Buffer.allocUnsafe(form ? FORM_PLACE_BYTES : PLACE_BYTES);
+  const start = file.lastIndexOf('/') + 1;
+  value.set(fromHex(file.slice(start, start + 2 * NAME_BYTES)));
+  value.writeUInt32LE(offset, NAME_BYTES);
+  value.writeUIntLE(length, NAME_BYTES + 4, 3);
+  value[PLACE_BYTES - 1] = (isFormPack(file) ? IN_FORM_PACK : 0) | (form ? IS_FORM : 0);
+  if (form) value.writeUInt32LE(form.size + form.deltas * 2 ** 24, PLACE_BYTES);
+  tables.put(key.packed(hash), value);
+}
+
+/** Notes that a delta may depend on a raw chunk. Does nothing for a form. */
+export function markAsBase(tables: Tables, hash: string): void {
+  const value = tables.get(key.packed(hash));
+  if (value === undefined || hasFlag(value, IS_FORM | IS_RAW_BASE)) return;
+  const at = flagsAt(value);
+  tables.put(key.packed(hash), Uint8Array.from(value).fill(value[at]! | IS_RAW_BASE, at, at + 1));
+}
+
+export function isMarkedAsBase(tables: Tables, hash: string): boolean {
+  return hasFlag(tables.get(key.packed(hash)), IS_RAW_BASE);
 }
 
 export function fingerprintOf(secret: Uint8Array, bytes: Uint8Array): Uint8Array {
@@ -116,23 +177,30 @@ export function fingerprintWith(secret: Uint8Array, checksum: Uint8Array): Uint8
 
 export function indexFingerprint(tables: Tables, hash: string, fingerprint: Uint8Array): void {
   const place = tables.get(key.packed(hash));
-  if (place?.length === PLACE_BYTES) tables.put(key.packed(hash), concat([place, fingerprint]));
+  if (place === undefined || place.length !== placeBytesOf(place)) return;
+  // A chunk that has changed once will probably change again, so a delta isn't worth the bytes.
+  if (!place[FORM_PLACE_BYTES - 1]) tables.put(key.packed(hash), concat([place, fingerprint]));
 }
 
 /** True if these are the bytes of the chunk `hash`. False also if the chunk has no fingerprint. */
 export function matchesFingerprint(tables: Tables, hash: string, bytes: Uint8Array): boolean {
-  const known = tables.get(key.packed(hash))?.subarray(PLACE_BYTES);
+  const value = tables.get(key.packed(hash));
+  const known = value?.subarray(placeBytesOf(value));
   if (known === undefined || known.length === 0) return false;
   return equalBytes(known, fingerprintOf(known.subarray(0, FINGERPRINT_KEY_BYTES), bytes));
 }
 
-export function indexSingleChunk(tables: Tables, hash: string): void {
-  if (!tables.has(key.packed(hash))) tables.setFlag(key.packed(hash));
+export function indexSingleChunk(tables: Tables, hash: string, replaces = false): void {
+  const isKnown = tables.has(key.packed(hash));
+  if (replaces || !isKnown) tables.put(key.packed(hash), Uint8Array.of(isKnown ? IS_RAW_BASE : 0));
+}
+
+function packOfRecord(value: Uint8Array): Path {
+  return packPath(toHex(value.subarray(0, NAME_BYTES)), hasFlag(value, IN_FORM_PACK));
 }
 
 function fileOfRecord(at: Key, value: Uint8Array): Path {
-  if (value.byteLength < NAME_BYTES) return singleChunkPath(at.slice(2));
-  return `${PACKS_FOLDER}/${toHex(value.subarray(0, NAME_BYTES))}`;
+  return value.byteLength < NAME_BYTES ? singleChunkPath(at.slice(2)) : packOfRecord(value);
 }
 
 /** The packs and single chunks that the index refers to. */
@@ -156,15 +224,19 @@ export function findPackedChunk(tables: Tables, hash: string): PackedChunk | nul
   const value = tables.get(key.packed(hash));
   if (value === undefined || value.byteLength < NAME_BYTES) return null;
   const view = new DataView(value.buffer, value.byteOffset);
+  const uint24At = (at: number): number => view.getUint32(at, true) & 0xff_ffff;
   return {
     hash,
-    file: `${PACKS_FOLDER}/${toHex(value.subarray(0, NAME_BYTES))}`,
+    file: packOfRecord(value),
     offset: view.getUint32(NAME_BYTES, true),
-    length: view.getUint32(NAME_BYTES + 4, true),
+    length: uint24At(NAME_BYTES + 4),
+    form: hasFlag(value, IS_FORM)
+      ? { size: uint24At(PLACE_BYTES), deltas: value[FORM_PLACE_BYTES - 1]! }
+      : undefined,
   };
 }
 
-/** Chunks that are adjacent in one pack, or a single chunk outside of packs. */
+/** Raw chunks that are adjacent in one pack, or any other single chunk. */
 interface Run {
   readonly hashes: readonly string[];
   readonly place: PackRange | null;
@@ -178,7 +250,8 @@ export function* groupAdjacentChunks(
 ): Generator<Run> {
   let run: Run = { hashes: [], place: null };
   for (const hash of hashes) {
-    const packed = findPackedChunk(tables, hash);
+    const found = findPackedChunk(tables, hash);
+    const packed = found?.form ? null : found;
     const longer = run.place && packed && joined(run.place, packed);
     const place = longer !== null && longer.length <= bytesMax ? longer : null;
     if (place === null && run.hashes.length > 0) yield run;

@@ -22,6 +22,9 @@ const LIST = Uint8Array.of(1);
 
 /** Files of up to about 16 MB are fetched before larger ones, the smallest first. */
 const SMALL_FILE_CHUNKS_MAX = 128;
+/** About 32 GB. Further chunks are asked for in the order of their hashes. */
+const ORDERED_CHUNKS_MAX = 256 * 1024;
+const WRITES_REMEMBERED_MIN = 2_048;
 const SMALL_CHUNKS_REMEMBERED_MAX = 1_024;
 
 /** A blob that became the content of a worknode. */
@@ -67,6 +70,10 @@ export class MissingChunkTracker {
   changes = 0;
   /** The hashes of blobs for which this process has asked all remotes in vain. */
   readonly atNoRemote = new Set<string>();
+  /** The last blobs that this process has noted, oldest first. A repack finds new chunks by them. */
+  readonly recentWrites: BlobWrite[] = [];
+  /** Wanted chunks that this process has seen, older versions first, since deltas build on those. */
+  private readonly inOrder = new Set<string>();
   private readonly requests = new Set<ChunkRequest>();
   /** Wanted chunks of small files that this process has seen, each with its file's number of chunks. */
   private readonly small = new Map<string, number>();
@@ -80,6 +87,8 @@ export class MissingChunkTracker {
   /** Marks the missing chunks of blobs that were written at `timeMs` as wanted. */
   note(writes: Iterable<BlobWrite>, timeMs: number): void {
     for (const { node, ref } of writes) {
+      if (this.recentWrites.push({ node, ref }) > 2 * WRITES_REMEMBERED_MIN)
+        this.recentWrites.splice(0, WRITES_REMEMBERED_MIN);
       this.notedBytes += ref.size;
       this.changes += 1;
       if (this.isLarge(ref)) this.tables.setFlag(key.largeFile(node));
@@ -118,6 +127,7 @@ export class MissingChunkTracker {
   private mark(hash: string, kind: Uint8Array, fileChunks: number): void {
     this.tables.put(key.blob(hash), kind);
     this.changes += 1;
+    if (this.inOrder.size < ORDERED_CHUNKS_MAX) this.inOrder.add(hash);
     if (fileChunks <= SMALL_FILE_CHUNKS_MAX && this.small.size < SMALL_CHUNKS_REMEMBERED_MAX)
       this.small.set(hash, fileChunks);
   }
@@ -161,6 +171,10 @@ export class MissingChunkTracker {
   /** The chunks that this copy wants without any request. */
   *own(): Generator<string> {
     yield* this.listSmall();
+    for (const hash of this.inOrder) {
+      if (this.has(hash)) yield hash;
+      else this.inOrder.delete(hash);
+    }
     for (const [at] of this.tables.prefix(key.table('blob'))) yield at.slice(2);
     yield* missingChunkHashes(this.blobs, this.oldBlobsThatShow());
   }
@@ -212,6 +226,7 @@ export class MissingChunkTracker {
     const kind = this.tables.get(key.blob(hash));
     if (kind === undefined) return;
     this.tables.remove(key.blob(hash));
+    this.inOrder.delete(hash);
     if (kind[0] === LIST[0]) this.wantList(hash);
   }
 }

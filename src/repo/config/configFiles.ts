@@ -22,7 +22,9 @@ import { parseJson } from '../../core/encoding/json.js';
 import { decodeStrictly } from '../../core/text/encodings.js';
 
 export const REPOSITORY_FORMAT_LINE = 'wn repository 1\n';
-/** The second line of the file `format` in a copy with `receive.tag`. */
+/** The second line of the file `format` in a copy that has stored a chunk in a form. */
+const FORMS_LINE = 'packs chunks\n';
+/** The last line of that file in a copy with `receive.tag`. */
 const FOLLOWS_LINE = 'follows a tag\n';
 
 export interface Remote {
@@ -106,7 +108,21 @@ export async function markFollowing(storage: Storage, follows: boolean): Promise
   const text = formatText(storage);
   const version = versionInLine(text);
   if (version === null || text.endsWith(FOLLOWS_LINE) === follows) return;
-  await storage.replace('format', utf8(`wn repository ${version}\n${follows ? FOLLOWS_LINE : ''}`));
+  await storage.replace(
+    'format',
+    utf8(follows ? text + FOLLOWS_LINE : text.replace(FOLLOWS_LINE, '')),
+  );
+}
+
+export function hasFormsMark(storage: Storage): boolean {
+  return formatText(storage).includes(FORMS_LINE);
+}
+
+/** Locks out 0.9.0, which can't read forms. Needs the writer lock, unless the mark is there. */
+export async function markForms(storage: Storage): Promise<void> {
+  const text = formatText(storage);
+  if (versionInLine(text) === null || text.includes(FORMS_LINE)) return;
+  await storage.replace('format', utf8(text.replace('\n', `\n${FORMS_LINE}`)));
 }
 
 /** A later version may add lines, but keeps the first. */
@@ -126,7 +142,9 @@ export function isKnownFormatLine(line: string): boolean {
 }
 
 function versionInLine(line: string): number | null {
-  const version = /^wn repository (\d{1,9})\n(?:follows a tag\n)?$/.exec(line)?.[1];
+  const version = /^wn repository (\d{1,9})\n(?:packs chunks\n)?(?:follows a tag\n)?$/.exec(
+    line,
+  )?.[1];
   return version === undefined ? null : Number(version);
 }
 
@@ -136,7 +154,8 @@ function versionInLine(line: string): number | null {
  */
 export async function raiseRepositoryFormat(storage: Storage, version: number): Promise<void> {
   if ((repositoryFormat(storage) ?? 0) >= version) return;
-  const rest = formatText(storage).endsWith(FOLLOWS_LINE) ? FOLLOWS_LINE : '';
+  const text = formatText(storage);
+  const rest = [FORMS_LINE, FOLLOWS_LINE].filter((line) => text.includes(line)).join('');
   await storage.replace('format', utf8(`wn repository ${version}\n${rest}`));
 }
 

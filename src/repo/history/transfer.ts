@@ -34,6 +34,8 @@ export interface AdvertisedLogHead extends LogKey {
 export interface Chunk {
   readonly hash: string;
   readonly bytes: Uint8Array;
+  /** True if `bytes` is a form of the chunk (`blobs/forms.ts`). */
+  readonly isForm?: boolean | undefined;
 }
 
 /** The commits `from` to `to` of one log, refused because of commit `seq`. */

@@ -33,6 +33,8 @@ export function sharedRowTest(): (at: Key) => boolean {
     ...notes.map(key.meta),
     key.meta('treeRecord'),
     key.untilReboot(''),
+    key.unpacked(''),
+    key.meta('repacked'),
   ];
   return (at) => !own.some((prefix) => at.startsWith(prefix));
 }

@@ -24,9 +24,11 @@ export {
   oldVersionsNotHere,
   wholeVersionsOf,
   omittedContents,
+  replacedChunksHere,
   strongBlobWrites,
 } from './largeFiles.js';
 export { longMessageAdvice, refuseLongMessages, shortenLongMessages } from '../longMessages.js';
+export { dueRepack, repack, repackArrived } from './repack.js';
 export { PurgeFilter } from './purgeFilter.js';
 export {
   mayComeBack,

@@ -8,8 +8,14 @@ import { say, type UserText } from '../../core/phrase.js';
 import type { Path } from '../../core/ports.js';
 import { checkLogs, REPAIR_REMEDY, type LogCheckResult, type LogProblem } from '../log/check.js';
 import { logFolder, type LogKey } from '../log/segment.js';
-import { indexedChunkFiles, isPack, readPackTable, singleChunkPath } from '../blobs/packs.js';
-import { checkChunkFile, CHUNKS_FOLDER, lostContents } from './healChunks.js';
+import {
+  CHUNKS_FOLDER,
+  indexedChunkFiles,
+  isPack,
+  readPackTable,
+  singleChunkPath,
+} from '../blobs/packs.js';
+import { checkChunkFile, lostContents } from './healChunks.js';
 import { checkSegment, indexedSegments } from '../damage/segments.js';
 import { key } from '../index/tables.js';
 import { whyForged } from '../purge/standIns.js';
@@ -22,6 +28,8 @@ import {
 } from '../longMessages.js';
 import { verifyIndex } from '../openIndex.js';
 import { sealLogs } from '../sealLogs.js';
+import { damagedVersions } from './damagedVersions.js';
+import { repack } from './repack.js';
 import { dropOldSavedFiles } from './savedFiles.js';
 import { sweep } from './sweep.js';
 
@@ -35,7 +43,7 @@ export interface FsckResult {
 }
 
 export interface FsckOptions {
-  /** Also checks every signature and all authority. */
+  /** Also checks every signature and all authority, and decodes every form of a chunk. */
   readonly full: boolean;
   readonly lockTimeoutMs?: number;
   /** Checks the files of other layers. `isWhole` is false if logs or chunks have problems. */
@@ -97,9 +105,11 @@ async function findProblems(
   sound: Set<Path>,
 ): Promise<Pass> {
   const { logs, commits, problems: inLogs } = await checkIndexedLogs(replica, full, sound);
-  const inData = [...inLogs, ...(await checkChunkFiles(replica, sound))];
+  const inData = [...inLogs, ...(await checkChunkFiles(replica, full, sound))];
   // Finding the chunks that commits refer to needs readable logs.
   if (inData.length === 0) inData.push(...(await lostChunks(replica)));
+  const ofChunks = inData.map(({ file }) => file).filter((file) => file.startsWith(CHUNKS_FOLDER));
+  if (ofChunks.length > 0) inData.push(...(await damagedVersions(replica, new Set(ofChunks))));
   for (const { dev, epoch } of replica.knownDamage.state.cutLogs) {
     const what = 'the log was cut at its damage, and the rest isn’t back yet';
     inData.push({ file: logFolder({ dev, epoch }), offset: 0, what, remedy: REPAIR_REMEDY });
@@ -262,7 +272,11 @@ async function lostChunks(replica: Replica): Promise<readonly LogProblem[]> {
   }));
 }
 
-async function checkChunkFiles(replica: Replica, sound: Set<Path>): Promise<readonly LogProblem[]> {
+async function checkChunkFiles(
+  replica: Replica,
+  full: boolean,
+  sound: Set<Path>,
+): Promise<readonly LogProblem[]> {
   const problems: LogProblem[] = [];
   const { storage } = replica.ports;
   const indexed = indexedChunkFiles(replica.tables);
@@ -284,7 +298,7 @@ async function checkChunkFiles(replica: Replica, sound: Set<Path>): Promise<read
     if (last === undefined) report(0, 'a pack whose list of chunks is damaged');
     else if (size < last.offset + last.length) report(size, 'a pack that is cut short');
     else {
-      const { badOffset } = checkChunkFile(storage, file);
+      const { badOffset } = checkChunkFile(replica, file, full);
       if (badOffset === null) continue;
       if (!isPack(file)) report(0, 'a chunk that does not match its hash');
       else report(badOffset, 'a pack with a chunk that does not match its hash');
@@ -297,7 +311,7 @@ export interface CompactionResult {
   readonly sealed: number;
   readonly bytesBefore: number;
   readonly bytesAfter: number;
-  /** The bytes that nothing referred to. */
+  /** The bytes that nothing referred to, and those that the repack of raw chunks has saved. */
   readonly freed: number;
   readonly note?: UserText;
 }
@@ -305,7 +319,7 @@ export interface CompactionResult {
 const CHUNKS_STAY = say`unused chunks stay while a part of the history can’t be read; run: ${wn('fsck')}`;
 
 /**
- * Sweeps, deletes old saved files, and compresses ("seals") the index and every tail of at least
+ * Sweeps, deletes old saved files, and compresses ("seals") the index, raw chunks and every tail of at least
  * `bytesMin`. Compressing needs space, so it comes last.
  */
 export async function gc(
@@ -316,7 +330,9 @@ export async function gc(
 ): Promise<CompactionResult> {
   return replica.transact(async () => {
     await dropOldSavedFiles(replica, savedOlderThanMs, savedBytesMax);
-    const { freedBytes: freed, hasSweptChunks } = await sweep(replica);
+    const { freedBytes, hasSweptChunks } = await sweep(replica);
+    const repacking = hasSweptChunks ? repack(replica, 'all', (step) => step()) : null;
+    const freed = freedBytes + ((await repacking?.catch(nullOn('disk_full'))) ?? 0);
     let [sealed, before, after] = [0, 0, 0];
     // Sealing needs room for a moment. What the sweep has freed counts even without it.
     const results = await sealLogs(replica, bytesMin).catch(nullOn('disk_full'));

@@ -7,7 +7,7 @@ import { unlessDamaged } from '../../core/errors.js';
 import { CHUNK_BYTES_MAX, LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { roomFor, type Room } from '../../core/model/room.js';
-import type { BlobRef } from '../blobs/blobs.js';
+import type { BlobRef, Blobs } from '../blobs/blobs.js';
 import { currentBlobRefs } from '../blobs/wanted.js';
 import { settingOf } from '../config/setting.js';
 import { key } from '../index/tables.js';
@@ -20,6 +20,7 @@ const FEW_CHUNKS_MAX = 16;
 const OVERHEAD_FACTOR = 1.01;
 /** A plan is made again once this much space was freed. */
 const FREED_BYTES_MIN = LARGE_FILE_BYTES;
+const SAMPLED_CHUNKS_MAX = 8;
 
 /** What a copy does without, for lack of room. */
 export interface DeclinedChunks {
@@ -34,6 +35,8 @@ interface MissingVersion {
   readonly isCurrent: boolean;
   readonly hashes: readonly string[];
   readonly bytesPerChunk: number;
+  /** The share of those bytes that compression probably leaves. */
+  readonly storedShare: number;
 }
 
 const planners = new WeakMap<Replica, ChunkPlanner>();
@@ -41,6 +44,11 @@ const planners = new WeakMap<Replica, ChunkPlanner>();
 /** Null if all missing chunks fit. That answer usually costs one look at the disk's free space. */
 export function chunkPlanOf(replica: Replica): ChunkPlan | null {
   return getOrInsert(planners, replica, () => new ChunkPlanner(replica)).plan();
+}
+
+/** A copy with files has each content twice. */
+function spacePerByte(hasFiles: boolean, storedShare = 1): number {
+  return OVERHEAD_FACTOR * (storedShare + (hasFiles ? 1 : 0));
 }
 
 class ChunkPlanner {
@@ -61,14 +69,12 @@ class ChunkPlanner {
       return null;
     }
     const room = ports.room.read();
-    // A copy with files stores each content twice.
     const hasFiles = ports.isBare !== true && settingOf(config, 'receive.materialise');
-    const factor = OVERHEAD_FACTOR * (hasFiles ? 2 : 1);
     const { bound } = this;
     const bytesMax = bound === null ? Infinity : bound.bytes + notedBytes - bound.notedBytes;
-    if (bytesMax * factor <= room.largeBytes) return (this.last = null);
+    if (bytesMax * spacePerByte(hasFiles) <= room.largeBytes) return (this.last = null);
     if (this.last?.holdsFor(room) !== true) {
-      this.last = new ChunkPlan(this.replica, room, factor);
+      this.last = new ChunkPlan(this.replica, room, hasFiles);
       this.bound = { bytes: this.last.missingBytes, notedBytes };
     }
     return this.last.declined.samples.length === 0 ? null : this.last;
@@ -88,9 +94,10 @@ class ChunkPlan {
   constructor(
     private readonly replica: Replica,
     room: Room,
-    factor: number,
+    hasFiles: boolean,
   ) {
     const { wanted, blobs } = replica;
+    const factor = spacePerByte(hasFiles);
     this.changes = wanted.changes;
     this.leastRoomBytes = room.largeBytes;
     const missing = new Set(wanted.list(Infinity).filter((hash) => !blobs.holds(hash)));
@@ -106,16 +113,17 @@ class ChunkPlan {
     let missingBytes = small.length * CHUNK_BYTES_MAX + unlistedBytes;
     let usesLargeRoom = small.length > FEW_CHUNKS_MAX && fitting > 0;
     const samples: string[] = [];
-    for (const { ref, hashes, bytesPerChunk } of versions) {
+    for (const { ref, hashes, bytesPerChunk, storedShare } of versions) {
       const needed = hashes.filter((hash) => !chosen.has(hash));
       const bytes = needed.length * bytesPerChunk;
       missingBytes += bytes;
       if (needed[0] === undefined) continue;
-      if (usedBytes + bytes * factor > roomFor(room, ref.size)) {
+      const space = bytes * spacePerByte(hasFiles, storedShare);
+      if (usedBytes + space > roomFor(room, ref.size)) {
         samples.push(needed[0]);
         continue;
       }
-      usedBytes += bytes * factor;
+      usedBytes += space;
       usesLargeRoom ||= ref.size > LARGE_FILE_BYTES;
       for (const hash of needed) chosen.add(hash);
     }
@@ -166,15 +174,36 @@ function missingVersions(replica: Replica, missing: ReadonlySet<string>) {
     const current = unlessDamaged(() => currentBlobRefs(fold.node(node))) ?? [];
     const changes = changesByNode?.get(node) ?? [];
     const all = changes.flatMap(({ ref }) => ref ?? []).concat(current);
+    let storedShare = 1;
     for (const ref of new Map(all.map((each) => [each.hash, each])).values()) {
       const chunks = blobs.chunksOf(ref) ?? [];
       if (chunks.length === 0) unlistedBytes += ref.size;
+      storedShare = storedShareOf(blobs, chunks) ?? storedShare;
       const hashes = [...new Set(chunks.filter((hash) => missing.has(hash)))];
       if (hashes.length === 0) continue;
       const isCurrent = current.some(({ hash }) => hash === ref.hash);
-      versions.push({ node, ref, isCurrent, hashes, bytesPerChunk: ref.size / chunks.length });
+      versions.push({
+        node,
+        ref,
+        isCurrent,
+        hashes,
+        bytesPerChunk: ref.size / chunks.length,
+        storedShare,
+      });
     }
   }
   versions.sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent) || a.ref.size - b.ref.size);
   return { versions, unlistedBytes };
+}
+
+/**
+ * How far the stored chunks among these have shrunk, or null if none is here. It goes by whole chunks,
+ * because only the sender knows whether the next version is a small delta.
+ */
+function storedShareOf(blobs: Blobs, chunks: readonly string[]): number | null {
+  const here = chunks.filter((hash) => blobs.deltasOf(hash) !== null).slice(-SAMPLED_CHUNKS_MAX);
+  let [stored, raw] = [0, 0];
+  for (const hash of blobs.chains.endsOf(here))
+    [stored, raw] = [stored + blobs.storedSizeOf(hash), raw + blobs.sizeOf(hash)];
+  return raw === 0 ? null : stored / raw;
 }

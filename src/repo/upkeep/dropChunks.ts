@@ -1,38 +1,159 @@
 /** Deletes chunks from this copy. */
-import { hasCode } from '../../core/errors.js';
+import { slicesOf } from '../../core/collections.js';
+import { hasCode, nullOn } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
-import { NO_PROGRESS } from '../../core/progress.js';
+import { NO_PROGRESS, type ProgressPort } from '../../core/progress.js';
 import { key } from '../index/tables.js';
 import type { Replica } from '../replica.js';
 import { freeAheadOfIndex } from '../blobs/freeing.js';
 import {
+  CHUNKS_FOLDER,
   findPackedChunk,
   isPack,
   readPackRange,
   readPackTable,
-  writePack,
+  type PackedChunk,
 } from '../blobs/packs.js';
+import { formOn } from '../blobs/versionEncoder.js';
 
-/** Deletes these chunks wherever they are stored. Needs the writer lock. */
-export async function dropChunks(
+/** About 4 MB, before compression. */
+const CHUNKS_PER_PACK = 32;
+
+type IsChosen = (hash: string) => boolean;
+
+/** Deletes these chunks wherever they are stored, and returns the freed bytes. Needs the writer lock. */
+export function dropChunks(
   replica: Replica,
   hashes: ReadonlySet<string>,
   progress = NO_PROGRESS,
-): Promise<void> {
-  if (hashes.size > 0) await dropChosenChunks(replica, (hash) => hashes.has(hash), progress);
+): Promise<number> {
+  if (hashes.size === 0) return Promise.resolve(0);
+  return dropChosenChunks(replica, (hash) => hashes.has(hash), progress);
 }
 
 /**
  * Deletes the chosen chunks and all duplicates, and returns the freed bytes. Needs the writer lock,
- * but no free space: whole files go first, and make room for the packs that are written again.
+ * but no free space: whole files go first, and make room for the packs that are written again. A
+ * chosen base goes last, once the deltas that need it are stored in another form.
  */
 export async function dropChosenChunks(
   replica: Replica,
-  isChosen: (hash: string) => boolean,
+  isChosen: IsChosen,
   progress = NO_PROGRESS,
 ): Promise<number> {
+  const { blobs, ports } = replica;
+  // A kill may have kept a delta out of the index. It must not lose its base.
+  await blobs.indexOrphans((hash) => !isChosen(hash));
+  for (let freed = 0; ;) {
+    const { dependents, neededBases } = findDependents(replica, isChosen);
+    const mayGo = (hash: string): boolean => isChosen(hash) && !neededBases.has(hash);
+    forgetDeltas(replica, mayGo);
+    freed += await dropFromFiles(replica, await ports.storage.list(CHUNKS_FOLDER), mayGo, progress);
+    await forgetLostChunks(replica, mayGo);
+    blobs.forgetBases();
+    if (dependents.length === 0) return Math.max(0, freed);
+    freed -= await storeWithoutBases(replica, dependents, progress);
+  }
+}
+
+/** Deletes from these files what other packs have, too. Returns the freed bytes. */
+export function dropDuplicates(replica: Replica, files: readonly Path[]): Promise<number> {
+  // The check of a duplicate must read the disk.
+  replica.blobs.forgetBases();
+  return dropFromFiles(replica, files, () => false, NO_PROGRESS);
+}
+
+/** The deltas that stay although a base of theirs is chosen, and the chosen chunks that they need. */
+function findDependents(
+  { blobs: { chains }, tables }: Replica,
+  isChosen: IsChosen,
+): { readonly dependents: readonly PackedChunk[]; readonly neededBases: ReadonlySet<string> } {
+  const isAnyChosen = tables.suffixes(key.table('packed')).some(isChosen);
+  const staying = isAnyChosen ? chains.allDeltas().filter(({ hash }) => !isChosen(hash)) : [];
+  const dependents = staying.filter((delta) => chains.basesOf(delta).some(isChosen));
+  const neededBases = new Set(
+    dependents.flatMap((delta) => chains.basesOf(delta).filter(isChosen)),
+  );
+  // The loop also visits the bases that it adds.
+  for (const hash of neededBases) {
+    for (const base of chains.basesOf(findPackedChunk(tables, hash)))
+      if (isChosen(base)) neededBases.add(base);
+  }
+  return { dependents, neededBases };
+}
+
+/** Comes before any base leaves the index, so that a kill leaves no row without its base. */
+function forgetDeltas(replica: Replica, isChosen: IsChosen): void {
+  const going = replica.blobs.chains.allDeltas().filter(({ hash }) => isChosen(hash));
+  for (const { hash } of going) replica.tables.remove(key.packed(hash));
+  if (going.length > 0) replica.indexCopy.noteOutdated();
+}
+
+/**
+ * Stores deltas whole, or on another of them that had the same start. Returns the written bytes. On a
+ * full disk it stores what fits, and throws `disk_full` only if that is nothing.
+ */
+async function storeWithoutBases(
+  replica: Replica,
+  deltas: readonly PackedChunk[],
+  progress: ProgressPort,
+): Promise<number> {
+  const { blobs, ports, tables } = replica;
+  const heirByStart = new Map<string, string>();
+  const isWhole = (hash: string): boolean => blobs.deltasOf(hash) === 0;
+  const starts = new Map(deltas.map(({ hash }) => [hash, blobs.chains.endsOf([hash])]));
+  const storeSome = async (hashes: readonly string[]): Promise<number> => {
+    const unreadable: string[] = [];
+    const chunks = hashes.flatMap((hash) => {
+      const bytes = blobs.read(hash);
+      if (bytes === null) return (unreadable.push(hash), []);
+      const heirs = starts.get(hash)!.flatMap((start) => heirByStart.get(start) ?? []);
+      return formOn(blobs, { hash, bytes }, heirs.filter(isWhole));
+    });
+    const packed = await blobs.writePack(chunks);
+    blobs.chains.replace(packed);
+    // The reading has named them as damaged, so the next sync fetches them.
+    for (const hash of unreadable) tables.remove(key.packed(hash));
+    if (unreadable.length > 0) blobs.chains.forgetOrphans();
+    await replica.flush(null);
+    replica.indexCopy.noteOutdated();
+    for (const hash of hashes.filter(isWhole))
+      for (const start of starts.get(hash)!) heirByStart.set(start, hash);
+    return (packed[0] && (await ports.storage.size(packed[0].file))) ?? 0;
+  };
+  let [written, done] = [0, 0];
+  for (const some of firstOfEachChainFirst(starts).flatMap((all) =>
+    slicesOf(all, CHUNKS_PER_PACK),
+  )) {
+    await progress.step('freeing', done, deltas.length);
+    const bytes = await (done === 0 ? storeSome(some) : storeSome(some).catch(nullOn('disk_full')));
+    if (bytes === null) break;
+    [written, done] = [written + bytes, done + some.length];
+  }
+  return written;
+}
+
+/** Without this, several chains that began again at one start would each get a whole chunk. */
+function firstOfEachChainFirst(
+  starts: ReadonlyMap<string, readonly string[]>,
+): readonly (readonly string[])[] {
+  const [seen, firsts, others] = [new Set<string | undefined>(), [] as string[], [] as string[]];
+  for (const [hash, [start]] of starts) {
+    (seen.has(start) ? others : firsts).push(hash);
+    seen.add(start);
+  }
+  return [firsts, others];
+}
+
+async function dropFromFiles(
+  replica: Replica,
+  files: readonly Path[],
+  isChosen: IsChosen,
+  progress: ProgressPort,
+): Promise<number> {
+  const { tables } = replica;
   const { storage } = replica.ports;
-  const [files, whole, partly] = [await storage.list('blobs'), [] as Path[], [] as Path[]];
+  const [whole, partly] = [[] as Path[], [] as Path[]];
   let freed = 0;
   for (const [at, file] of files.entries()) {
     await progress.step('freeing', at, files.length);
@@ -45,7 +166,8 @@ export async function dropChosenChunks(
     }
     freed += (await storage.size(file)) ?? 0;
     // The index doesn't know the files of a failed commit, so they need no write to it.
-    if (hashes.some((hash) => isIndexedIn(replica, hash, file))) whole.push(file);
+    const isKnown = tables.dirty || hashes.some((hash) => isIndexedIn(replica, hash, file));
+    if (isKnown) whole.push(file);
     else await storage.remove(file);
   }
   await dropWholeFiles(replica, whole);
@@ -53,7 +175,6 @@ export async function dropChosenChunks(
     await progress.step('freeing', at, partly.length);
     freed += await rewritePack(replica, file, isChosen);
   }
-  await forgetLostChunks(replica, isChosen);
   return freed;
 }
 
@@ -98,24 +219,20 @@ async function dropWholeFiles(replica: Replica, files: readonly Path[]): Promise
 }
 
 /** Removes a pack only after its other chunks are in a new pack and in the index. */
-async function rewritePack(
-  replica: Replica,
-  file: Path,
-  isChosen: (hash: string) => boolean,
-): Promise<number> {
+async function rewritePack(replica: Replica, file: Path, isChosen: IsChosen): Promise<number> {
   const { blobs, tables } = replica;
   const { storage } = replica.ports;
   const table = readPackTable(storage, file) ?? [];
   const needed = table.filter(({ hash }) => !isChosen(hash) && !isDuplicate(replica, hash, file));
   const kept = needed.flatMap((packed) => {
     const bytes = readPackRange(storage, packed);
-    return bytes === null ? [] : [{ hash: packed.hash, bytes }];
+    return bytes === null ? [] : [{ hash: packed.hash, bytes, isForm: packed.form !== undefined }];
   });
-  const packed = kept.length === 0 ? [] : await writePack(storage, kept);
+  const packed = await blobs.writePack(kept);
   const sizeOf = async (path?: Path): Promise<number> => (path && (await storage.size(path))) || 0;
   const freed = (await sizeOf(file)) - (await sizeOf(packed[0]?.file));
-  blobs.note({ packed });
-  for (const { hash } of packed) replica.wanted.arrived(hash);
+  blobs.chains.move(packed, file);
+  for (const { hash } of packed) if (blobs.holds(hash)) replica.wanted.arrived(hash);
   for (const { hash } of table) if (isChosen(hash)) tables.remove(key.packed(hash));
   await replica.flush(null);
   await storage.remove(file);
@@ -124,10 +241,7 @@ async function rewritePack(
 }
 
 /** A chosen chunk whose own file was lost earlier is no longer missed. */
-async function forgetLostChunks(
-  replica: Replica,
-  isChosen: (hash: string) => boolean,
-): Promise<void> {
+async function forgetLostChunks(replica: Replica, isChosen: IsChosen): Promise<void> {
   const { tables } = replica;
   for (const hash of tables.suffixes(key.table('packed')))
     if (isChosen(hash) && findPackedChunk(tables, hash) === null) tables.remove(key.packed(hash));

@@ -8,10 +8,10 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Path, Storage, WorkDir } from '../../core/ports.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import {
+  CHUNKS_FOLDER,
   indexedChunksIn,
   isPack,
   readPackTable,
-  writePack,
   type PackedChunk,
 } from '../blobs/packs.js';
 import { chunkHashesOfBlobs, currentBlobRefs, WANTED_CHUNK } from '../blobs/wanted.js';
@@ -22,18 +22,24 @@ import type { Replica } from '../replica.js';
 import { allBlobWrites } from './largeFiles.js';
 import { SET_ASIDE_FOLDER } from '../damage/record.js';
 
-/** As a suspect, this makes the examination look for chunks that no file holds. */
-export const CHUNKS_FOLDER: Path = 'blobs';
+const CHUNK_FILE = /^blobs\/\w+\/\w+(?:\.pack)?$/;
 
-/** Reads a pack or a single chunk. `badOffset` is null if the file is intact. */
+type ChunkSource = Pick<Replica, 'blobs' | 'tables' | 'ports'>;
+
+/**
+ * Reads a pack or a single chunk. `badOffset` is null if the file is intact. A form counts as intact
+ * if it matches its checksum. With `decodes`, it must also make its chunk, which reads its bases.
+ */
 export function checkChunkFile(
-  storage: Storage,
+  replica: ChunkSource,
   file: Path,
+  decodes = false,
 ): { readonly badOffset: number | null; readonly bytes: number } {
+  const { storage } = replica.ports;
   const content = unlessBadSector(() => storage.readSync(file));
   const table = content && tableOf(storage, file, content);
   if (content === null || table === null) return { badOffset: 0, bytes: 0 };
-  const bad = table.find((packed) => intactChunk(content, packed) === null);
+  const bad = table.find((packed) => intactChunk(replica, content, packed, decodes) === null);
   return { badOffset: bad?.offset ?? null, bytes: content.byteLength };
 }
 
@@ -43,17 +49,33 @@ function tableOf(storage: Storage, file: Path, content: Uint8Array): readonly Pa
   return [{ hash, file, offset: 0, length: content.byteLength }];
 }
 
-function intactChunk(content: Uint8Array, { hash, offset, length }: PackedChunk): Chunk | null {
+function intactChunk(
+  { blobs }: ChunkSource,
+  content: Uint8Array,
+  { hash, offset, length, form: listed }: PackedChunk,
+  decodes: boolean,
+): Chunk | null {
   const bytes = content.subarray(offset, offset + length);
-  return hashHex('wn/blob/1', bytes) === hash ? { hash, bytes } : null;
+  const isChunk = (plain: Uint8Array | null): boolean =>
+    plain !== null && hashHex('wn/blob/1', plain) === hash;
+  if (listed === undefined) return isChunk(bytes) ? { hash, bytes } : null;
+  const form = blobs.forms.parse(bytes);
+  if (form === null) return null;
+  const bases = decodes ? form.bases.flatMap((base) => blobs.read(base) ?? []) : null;
+  // The fault of a base isn't the fault of this form.
+  const isFalse = bases?.length === form.bases.length && !isChunk(blobs.forms.decode(form, bases));
+  return isFalse ? null : { hash, bytes, isForm: true };
 }
 
-/** Sets the damaged ones of these files aside, and wants their lost chunks. Needs the writer lock. */
+/**
+ * Sets the damaged ones of these files aside, and wants their lost chunks. `CHUNKS_FOLDER` as a suspect
+ * makes it look for chunks that no file holds. Needs the writer lock.
+ */
 export async function examineChunks(replica: Replica, suspects: ReadonlySet<Path>): Promise<void> {
   const { blobs, tables, knownDamage, indexCopy } = replica;
-  const { storage } = replica.ports;
+  blobs.forgetBases();
   const damaged = [...suspects].filter(
-    (file) => /^blobs\/\w+\/\w+$/.test(file) && checkChunkFile(storage, file).badOffset !== null,
+    (file) => CHUNK_FILE.test(file) && checkChunkFile(replica, file, true).badOffset !== null,
   );
   if (damaged.length === 0 && !suspects.has(CHUNKS_FOLDER)) return;
   // An interrupted examination may have moved intact chunks to a new pack.
@@ -64,6 +86,9 @@ export async function examineChunks(replica: Replica, suspects: ReadonlySet<Path
     const own = indexed.filter((each) => each.file === file);
     for (const hash of await setAside(replica, file, own)) dropped.add(hash);
   }
+  // The files of these deltas stay, because a peer may have only the base.
+  for (const hash of blobs.chains.forgetOrphans()) dropped.add(hash);
+  await blobs.indexOrphans();
   blobs.forgetDamaged();
   const lost = await wantLostChunks(replica, dropped);
   await replica.flush(null);
@@ -78,16 +103,21 @@ export async function examineChunks(replica: Replica, suspects: ReadonlySet<Path
  * written, the index names a missing file, which the next reader takes for a suspect again.
  */
 async function setAside(
-  { blobs, tables, ports: { storage } }: Replica,
+  replica: Replica,
   file: Path,
   indexed: readonly PackedChunk[],
 ): Promise<readonly string[]> {
+  const { blobs, tables } = replica;
+  const { storage } = replica.ports;
   const content = unlessBadSector(() => storage.readSync(file));
   const listed = (content && tableOf(storage, file, content)) ?? indexed;
-  const good = listed.flatMap((packed) => (content && intactChunk(content, packed)) ?? []);
-  for (const { hash } of indexed) tables.remove(key.packed(hash));
-  const packed = good.length === 0 ? [] : await writePack(storage, good);
-  blobs.note({ packed });
+  const good = listed.flatMap(
+    (packed) => (content && intactChunk(replica, content, packed, true)) ?? [],
+  );
+  const packed = await blobs.writePack(good);
+  const kept = new Set(good.map(({ hash }) => hash));
+  for (const { hash } of indexed) if (!kept.has(hash)) tables.remove(key.packed(hash));
+  blobs.chains.move(packed, file);
   // If only the table was damaged, the new pack has the name of the old one.
   if (packed[0]?.file !== file) {
     if (content !== null) await storage.replace(`${SET_ASIDE_FOLDER}/${file}`, content);
@@ -148,6 +178,7 @@ export async function* lostContents(
 export async function noteChunksHealed(replica: Replica): Promise<void> {
   const { blobs, wanted, knownDamage } = replica;
   const all = Object.entries(knownDamage.state.chunks);
+  if (all.length > 0) await blobs.indexOrphans();
   const back = new Set(all.flatMap(([hash]) => (blobs.holds(hash) ? hash : [])));
   for (const hash of back) wanted.arrived(hash);
   await replica.flush(null);

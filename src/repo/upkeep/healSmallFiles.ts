@@ -1,10 +1,12 @@
 /** Heals `config`, `format` and `place`, which belong to this copy alone, so that no sync can bring them back. */
 import { utf8 } from '../../core/bytes.js';
 import type { Storage } from '../../core/ports.js';
+import { FORM_PACKS_FOLDER } from '../blobs/packs.js';
 import {
   isFormatDamaged,
   isFormatLost,
   markFollowing,
+  markForms,
   REPOSITORY_FORMAT_LINE,
   readConfigIfValid,
   readCopyIdentity,
@@ -57,6 +59,7 @@ export async function restoreDamagedFormat(storage: Storage): Promise<boolean> {
   const config = isDamaged ? readConfigIfValid(storage) : null;
   if (config === null) return false;
   await storage.replace('format', utf8(REPOSITORY_FORMAT_LINE));
+  if ((await storage.list(FORM_PACKS_FOLDER)).length > 0) await markForms(storage);
   await markFollowing(storage, config.settings['receive.tag'] !== undefined);
   return true;
 }

@@ -84,6 +84,20 @@ export function wholeVersionsOf(replica: ReplicaState, node: NodeId): readonly B
   return (bodyChangesByNode(replica, [node]).get(node) ?? []).flatMap(({ ref }) => ref ?? []);
 }
 
+/**
+ * For each large file that is about to change, the chunks that its newest version here has and the
+ * next one lacks. A peer can make deltas on them, which saves the versions in between.
+ */
+export function replacedChunksHere(replica: ReplicaState): readonly string[] {
+  const { blobs, fold, tables, view } = replica;
+  const nodes = replica.dirtyNodes().filter((node) => tables.has(key.largeFile(node)));
+  return [...bodyChangesByNode(replica, nodes)].flatMap(([node, changes]) => {
+    const coming = new Set(chunkHashesOfBlobs(blobs, currentBlobRefs(fold.node(node))));
+    const here = changes.flatMap(({ ref }) => ref ?? []).findLast((ref) => view.holdsBlob(ref));
+    return [...chunkHashesOfBlobs(blobs, here ? [here] : [])].filter((hash) => !coming.has(hash));
+  });
+}
+
 function* strongBodyChanges(changes: readonly StrongChange[]): Generator<BodyChange> {
   for (const { effects, timeMs } of changes) {
     for (const each of effects) {

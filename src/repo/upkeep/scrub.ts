@@ -7,11 +7,11 @@ import { utf8 } from '../../core/bytes.js';
 import { parseJson } from '../../core/encoding/json.js';
 import { tryOr } from '../../core/errors.js';
 import type { Path, Storage } from '../../core/ports.js';
-import { indexedChunkFiles } from '../blobs/packs.js';
+import { CHUNKS_FOLDER, indexedChunkFiles } from '../blobs/packs.js';
 import { LOGS_FOLDER, segmentPath } from '../log/segment.js';
 import type { ReplicaState } from '../replicaState.js';
 import type { UpkeepBudget } from './budget.js';
-import { checkChunkFile, CHUNKS_FOLDER } from './healChunks.js';
+import { checkChunkFile } from './healChunks.js';
 import {
   checkSegment,
   indexedSegments,
@@ -185,9 +185,9 @@ function writeState(storage: Storage, state: ScrubState): Promise<void> {
 
 /** Returns the number of bytes read. */
 function readFile(replica: ReplicaState, file: Path, listed: IndexedSegment | undefined): number {
-  const { knownDamage, history, ports } = replica;
+  const { knownDamage, history } = replica;
   if (listed === undefined) {
-    const { badOffset, bytes } = checkChunkFile(ports.storage, file);
+    const { badOffset, bytes } = checkChunkFile(replica, file);
     if (badOffset !== null) knownDamage.suspect(file);
     return bytes;
   }

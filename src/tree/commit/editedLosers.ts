@@ -95,7 +95,7 @@ export function relistLosers(
       const file = renderNode(state, node, path);
       const bytes = file?.type === 'file' ? file.read() : null;
       if (bytes === null) return null;
-      losers.push(versionIn(state, (await wholeContentValue(replica, bytes)) as Value));
+      losers.push(versionIn(state, (await wholeContentValue(replica, bytes, node)) as Value));
     }
     const listed = losers
       .filter(({ value }) => !sameValue(value, own.value))

@@ -6,7 +6,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type NodeType, type Op } from '../../core/model/op.js';
 import { commandName } from '../../core/hints/commandName.js';
 import type { Value } from '../../crdt/value.js';
-import { encodeBlobRef } from '../../repo/blobs/api.js';
+import { encodeBlobRef, type BlobRef } from '../../repo/blobs/api.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -62,13 +62,19 @@ async function bodyOf(
  * and no blob. But a job must be able to read the ignore rules.
  */
 export async function storeExactContent(
-  { blobs }: Replica,
+  replica: Replica,
   path: string,
   bytes: Uint8Array,
 ): Promise<Value> {
   const isRules = baseName(path) === WN_IGNORE && bytes.byteLength <= WHOLE_INLINE_BYTES_MAX;
   if (isRules || bytes.byteLength === 0) return bytes;
-  return encodeBlobRef(await blobs.storeSoon(bytes)) as Value;
+  return encodeBlobRef(await replica.blobs.storeSoon(bytes, blobAt(replica, path))) as Value;
+}
+
+/** The present version of a file, on which the next one is stored. */
+export function blobAt({ view }: Replica, path: string): BlobRef | null {
+  const node = view.entry(path)?.node;
+  return node === undefined ? null : view.blobOf(node);
 }
 
 export function isSameFile(a: FileFacts | undefined, b: FileFacts | undefined): boolean {

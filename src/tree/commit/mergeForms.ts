@@ -208,7 +208,7 @@ function mergeOfWholeVersions(
   const hasFalseClashes = textsOfDifferentVersions(replica, node).length > 0;
   return async (draft) => {
     if (!decoded.ok || isRewritten(decoded.text))
-      return contentOps((await wholeContentValue(replica, bytes)) as Value);
+      return contentOps((await wholeContentValue(replica, bytes, node)) as Value);
     const read = parseSavedFile(path, shown, decoded.text, schema);
     const changed = (['eol', 'bom'] as const).filter((part) => decoded[part] !== form[part]);
     return [

@@ -51,8 +51,8 @@ function showText(replica: Replica, node: NodeId, path: string): KeepingEdit | n
   const [rewrite, edited] = [bytesIn(newer.state, node, path), bytesIn(older.state, node, path)];
   if (rewrite === null || edited === null) return null;
   return async () => {
-    const value = (await wholeContentValue(replica, rewrite)) as Value;
-    const loser = (await wholeContentValue(replica, edited)) as Value;
+    const value = (await wholeContentValue(replica, rewrite, node)) as Value;
+    const loser = (await wholeContentValue(replica, edited, node)) as Value;
     return [
       ...opsEndingClashes(replica, node, shown),
       ...bodyWriteOps(replica, node, value, () => false, [loser]),
@@ -84,7 +84,7 @@ function showWholeVersion(replica: Replica, node: NodeId, path: string): Keeping
   if (isText && fold.documents.clashes(node).length > 0) return null;
   return async () => {
     const edited = isText
-      ? ((await wholeContentValue(replica, shown)) as Value)
+      ? ((await wholeContentValue(replica, shown, node)) as Value)
       : entries[0]!.value!;
     const stays = ({ value }: RegisterEntry): boolean =>
       value !== undefined && !sameValue(value, rival.value) && !sameValue(value, edited);

@@ -123,7 +123,7 @@ export async function prepareAnswer(
   const isRewritten = (text: string): boolean =>
     mayBeStoredWhole(replica, schema, { node, path }, text) && isRewrite(before.text, text);
   if (!decoded.ok || isRewritten(decoded.text)) {
-    const value = (await wholeContentValue(replica, bytes)) as Value;
+    const value = (await wholeContentValue(replica, bytes, node)) as Value;
     return () => [...endWaitingOps(replica, node), ...resolveContentOps(replica, node, value)];
   }
   const read = parseSavedFile(path, before, decoded.text, schema);

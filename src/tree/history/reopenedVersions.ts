@@ -37,7 +37,7 @@ export async function storeHiddenVersions(
       const values: Value[] = [];
       for (const text of hiddenTextVersions({ view, fold, history, strong }, node)) {
         const bytes = encodeText(text, textFormOf(replica, node));
-        values.push((await wholeContentValue(replica, bytes)) as Value);
+        values.push((await wholeContentValue(replica, bytes, node)) as Value);
       }
       versions.set(node, values);
     }

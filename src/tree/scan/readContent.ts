@@ -28,6 +28,7 @@ import type { SkippedPath } from '../paths/names.js';
 import { orNull, pathFaultOrThrow, WnError } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { UserText } from '../../core/phrase.js';
+import { NO_PROGRESS } from '../../core/progress.js';
 
 /** Larger contents are stored as a blob instead of in the op itself. */
 export const WHOLE_INLINE_BYTES_MAX = 16 * 1024;
@@ -145,7 +146,7 @@ function wholeContent(
   isEncoded: boolean,
 ): ScannedContent | Promise<ScannedContent> {
   if (bytes.byteLength <= WHOLE_INLINE_BYTES_MAX) return { kind: 'whole', value: bytes, isEncoded };
-  return wholeContentValue(replica, bytes, node === null).then((value) => ({
+  return wholeContentValue(replica, bytes, node).then((value) => ({
     kind: 'whole',
     value,
     isEncoded,
@@ -163,7 +164,7 @@ async function withRivals(
   for (const hidden of hiddenTextVersions(replica, node)) {
     const { text } = renderDocumentAtPath(hidden, path, fieldsShown(replica, node));
     hiddenRivals.push(
-      await wholeContentValue(replica, encodeText(text, textFormOf(replica, node))),
+      await wholeContentValue(replica, encodeText(text, textFormOf(replica, node)), node),
     );
   }
   return saved.kind === 'link' ? saved : { ...saved, hiddenRivals };
@@ -255,17 +256,19 @@ function refuse({ refused }: Reading, { path }: ScannedItem, why: UserText): nul
 }
 
 /**
- * The value of the body for a content that doesn't merge. Stores its blob if it needs one. A commit
- * doesn't read the blob of a new file, so it can go on while the disk works.
+ * The value of the body for a content of `node` that doesn't merge. Stores its blob if it needs one.
+ * Null stands for a new file. A commit doesn't read its blob, so it can go on while the disk works.
  */
 export async function wholeContentValue(
-  { blobs }: Replica,
+  { blobs, view }: Replica,
   bytes: Uint8Array,
-  isNewFile = false,
+  node: NodeId | null,
 ): Promise<Canonical> {
   if (bytes.byteLength <= WHOLE_INLINE_BYTES_MAX) return bytes;
   return encodeBlobRef(
-    await (isNewFile ? blobs.storeSoon(bytes) : blobs.store([bytes], bytes.byteLength)),
+    await (node === null
+      ? blobs.storeSoon(bytes)
+      : blobs.store([bytes], bytes.byteLength, NO_PROGRESS, view.blobOf(node))),
   );
 }
 

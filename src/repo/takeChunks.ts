@@ -1,0 +1,45 @@
+/** Stores the chunks that a peer, a storage or a bundle has sent. */
+import { utf8 } from '../core/bytes.js';
+import type { WrittenChunks } from './blobs/chunkStore.js';
+import { singleChunkPath } from './blobs/packs.js';
+import { checkReceived, formsToStore, type CheckedChunk } from './blobs/transfer.js';
+import { hasFormsMark, markForms } from './config/configFiles.js';
+import type { Chunk } from './history/transfer.js';
+import { key } from './index/tables.js';
+import type { Replica } from './replica.js';
+
+/** See `Replica.takeBlobs`. */
+export async function takeChunks(replica: Replica, received: readonly Chunk[]): Promise<number> {
+  let allRefused = 0;
+  for (const { chunks, refused } of checkReceived(replica.blobs, received)) {
+    allRefused += refused;
+    const kept = await replica.wanted.divert(chunks);
+    if (kept.length > 0) await storeChecked(replica, kept);
+  }
+  return allRefused;
+}
+
+/** Writes without the lock, so that a slow disk holds up no commit. */
+async function storeChecked(replica: Replica, chunks: readonly CheckedChunk[]): Promise<void> {
+  const { blobs, wanted, tables } = replica;
+  const { storage } = replica.ports;
+  const forms = formsToStore(blobs, chunks);
+  if (forms.some(({ isForm }) => isForm) && !hasFormsMark(storage))
+    await replica.transact(() => markForms(storage));
+  const first = await blobs.write(forms);
+  await replica.transact(async () => {
+    const note = (written: WrittenChunks): void => {
+      const file = written.packed[0]?.file ?? (written.single && singleChunkPath(written.single));
+      if (file === undefined || storage.readSync(file, 0, 0) === null) return;
+      blobs.note(written);
+      const hasRaw = written.packed.length === 0 || written.packed.some(({ form }) => !form);
+      if (hasRaw) tables.put(key.unpacked(file), utf8(file));
+      replica.hasTakenRawChunks ||= hasRaw;
+    };
+    note(first);
+    // A sweep may have taken the new file meanwhile, or a base, or a chunk that was here.
+    note(await blobs.write(formsToStore(blobs, chunks)));
+    for (const { hash } of chunks) if (blobs.holds(hash)) wanted.arrived(hash);
+    await replica.flush(null);
+  });
+}
