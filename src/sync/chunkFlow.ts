@@ -11,6 +11,7 @@ import { SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
 import type { Clock } from '../core/ports.js';
 import { decodeMessage, encodeMessage, peekMessageType } from './session/frames.js';
 
+const CARRY_CHUNKS: readonly unknown[] = ['blob', 'form'];
 const WINDOW_BYTES_MIN = 48 * 1024;
 const PIECES_PER_WINDOW = 8;
 /** Less than the smallest window, or both sides would wait. */
@@ -63,7 +64,7 @@ export class ChunkFlow {
   /** Takes any frame of the peer. Returns the frame for the session, or null. Throws `invalid`. */
   take(frame: Uint8Array): Uint8Array | null {
     const type = peekMessageType(frame);
-    if (type === 'blob') this.received += frame.byteLength;
+    if (CARRY_CHUNKS.includes(type)) this.received += frame.byteLength;
     if (type !== 'piece' && type !== 'received') return frame;
     const message = decodeMessage(frame, SYNC_FRAME_BYTES_MAX);
     if (message?.type === 'received') this.confirm(message.bytes);
@@ -75,7 +76,7 @@ export class ChunkFlow {
     if (!message.last) return null;
     const whole = concat(this.pieces);
     [this.pieces, this.pieceBytes] = [[], 0];
-    if (peekMessageType(whole) === 'blob') return whole;
+    if (CARRY_CHUNKS.includes(peekMessageType(whole))) return whole;
     throw new WnError('invalid', 'pieces of something but a BLOB');
   }
 

@@ -19,6 +19,7 @@ import { SilenceTimer } from '../core/silenceTimer.js';
 import { ChunkFlow } from './chunkFlow.js';
 import type { ChunkShare } from './session/chunkReservations.js';
 import type { SyncClockAndRng, SyncOptions, SyncReport } from './syncOptions.js';
+import { compressFrame, decompressFrame } from './compressedFrames.js';
 
 export type { FollowHooks, SyncClockAndRng, SyncOptions, SyncReport } from './syncOptions.js';
 
@@ -321,7 +322,7 @@ class Drive {
     this.seenActivity = this.activityAtFrame = this.activity();
     this.silentTicks = 0;
     const { progress } = flow;
-    const frame = this.orFault(() => flow.take(arrived));
+    const frame = this.orFault(() => flow.take(decompressFrame(this.store.deflate, arrived)));
     if (flow.progress > progress) this.noteChunkProgress();
     this.hasUnanswered ||= frame !== null;
     if (frame === null) void this.send();
@@ -371,8 +372,10 @@ class Drive {
     this.sending = true;
     try {
       for (let frame = this.next(); frame !== undefined; frame = this.next()) {
-        await this.channel.send(frame);
-        this.count(frame);
+        const compresses = this.session.takesCompressedFrames && this.options.isInProcess !== true;
+        const sent = compresses ? compressFrame(this.store.deflate, frame) : frame;
+        await this.channel.send(sent);
+        this.count(sent);
         this.options.onSent?.(frame.byteLength);
         const type = peekMessageType(frame);
         // Reports must not put off the heartbeat, which also says that this side is up to date.

@@ -14,7 +14,7 @@ import {
 import { decodeCap, encodeCap, type Cap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
 import { isRecoveryProof, verifyRecoveryProof } from '../caps/recoveryProof.js';
 import { authorizeSession } from '../caps/verdict.js';
-import { orNull } from '../core/errors.js';
+import { orNull, unlessDamaged } from '../core/errors.js';
 import { logId, showDevice, type DeviceId, type Epoch } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX, SYNC_CREDENTIAL_BYTES_MAX } from '../core/limits.js';
 import {
@@ -25,6 +25,7 @@ import {
   headsBeforeDamage,
   ingestAndHeal,
   PurgeFilter,
+  replacedChunksHere,
   takeChunksAndHeal,
 } from '../repo/upkeep/api.js';
 import { erasureStateOf, isOrderLog, type ErasureState } from '../repo/purge/api.js';
@@ -56,6 +57,8 @@ import {
 import { repositoryFormat } from '../repo/config/api.js';
 import type { ForkRepair } from '../repo/forkRepair.js';
 import type { KnownDamage } from '../repo/damage/record.js';
+import type { Deflate } from '../core/ports.js';
+import { formForPeer } from '../repo/blobs/api.js';
 
 /** About 9 MB. */
 const CHUNKS_PER_STEP = 64;
@@ -78,6 +81,10 @@ export class ReplicaStore implements SyncStore, BundleSource {
 
   get device(): DeviceId {
     return this.replica.device;
+  }
+
+  get deflate(): Deflate {
+    return this.replica.ports.deflate;
   }
 
   get keepsAllVersions(): boolean {
@@ -229,6 +236,20 @@ export class ReplicaStore implements SyncStore, BundleSource {
     const bytes = this.replica.blobs.read(hash, buffer);
     this.replica.progress.countChunkBytes?.(bytes?.byteLength ?? 0);
     return bytes;
+  }
+
+  readForm(hash: string, bases: ReadonlySet<string> | null): Uint8Array | null {
+    const form = formForPeer(this.replica.blobs, hash, bases);
+    if (form !== null) this.replica.progress.countChunkBytes?.(form.byteLength);
+    return form;
+  }
+
+  deltasOfBlob(hash: string): number {
+    return this.replica.blobs.deltasOf(hash) ?? 0;
+  }
+
+  replacedBlobs(): readonly string[] {
+    return unlessDamaged(() => replacedChunksHere(this.replica)) ?? [];
   }
 
   blobsSince(theirs: readonly AdvertisedLogHead[], strongAfter = 0): AsyncIterable<string> {

@@ -93,7 +93,8 @@ describe('versions of a file', function () {
   it('take few bytes each, in chains of limited length that a new index finds again', async () => {
     const { first: ann } = await World.begin(1, 1);
     const versions = await commitVersions(ann, new Export(1, 300_000), DELTAS_MAX + 5);
-    const deltas = () => versions.flatMap(chunksOf).map((hash) => ann.replica.blobs.deltasOf(hash)!);
+    const deltas = () =>
+      versions.flatMap(chunksOf).map((hash) => ann.replica.blobs.deltasOf(hash)!);
     const before = deltas();
     assert.equal(Math.max(...before), DELTAS_MAX);
     assert.ok(storedBytes(ann) < 220_000, `${storedBytes(ann)} bytes`);
@@ -183,7 +184,8 @@ describe('versions of a file', function () {
     assert.equal(await replica.takeBlobs(sent), 0);
     assert.equal(Math.max(...chunks.map(({ hash }) => replica.blobs.deltasOf(hash)!)), DELTAS_MAX);
     replica.blobs.forgetBases();
-    for (const { hash, bytes } of chunks) assert.ok(Buffer.from(bytes).equals(replica.blobs.read(hash)!));
+    for (const { hash, bytes } of chunks)
+      assert.ok(Buffer.from(bytes).equals(replica.blobs.read(hash)!));
   });
 
   it('are all named after damage to their base, and come back with that base alone', async () => {
@@ -240,14 +242,19 @@ describe('versions of a file', function () {
           assertReadable(ann, versions.slice(2), when);
           const old = await drop(ann, versions);
           await ann.reindex();
-          assert.deepEqual(old.filter((hash) => ann.replica.blobs.holds(hash)), [], when);
+          assert.deepEqual(
+            old.filter((hash) => ann.replica.blobs.holds(hash)),
+            [],
+            when,
+          );
           assertReadable(ann, versions.slice(2), when);
         },
       );
     });
 
     it(`outlive a kill at any step of a repack${where}`, () => {
-      const pack = ({ replica }: Device) => repack(replica, 'all', (step) => replica.transact(step));
+      const pack = ({ replica }: Device) =>
+        repack(replica, 'all', (step) => replica.transact(step));
       return atEachKill(
         async () => {
           const { first: ann } = await World.begin(10, 1);

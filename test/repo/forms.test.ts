@@ -49,7 +49,14 @@ describe('a form of a chunk', () => {
         const used = delta.used.map((at) => HASHES[at]!);
         const form = forms.parse(forms.encode(target.length, used, delta.bytes))!;
         assert.deepEqual(form.bases, used);
-        assert.ok(target.equals(forms.decode(form, delta.used.map((at) => BASES[at]!))!));
+        assert.ok(
+          target.equals(
+            forms.decode(
+              form,
+              delta.used.map((at) => BASES[at]!),
+            )!,
+          ),
+        );
       }),
       { numRuns: rounds(600) },
     );
@@ -81,8 +88,15 @@ describe('a form of a chunk', () => {
         const bytes = Buffer.from(samples[sample]!.subarray(0, cut ?? Infinity));
         for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
         const form = forms.parse(withChecksum(bytes));
-        const plain = form && forms.decode(form, form.bases.map(() => BASES[0]!));
-        assert.ok(plain === null || (plain.length === form!.size && plain.length <= CHUNK_BYTES_MAX));
+        const plain =
+          form &&
+          forms.decode(
+            form,
+            form.bases.map(() => BASES[0]!),
+          );
+        assert.ok(
+          plain === null || (plain.length === form!.size && plain.length <= CHUNK_BYTES_MAX),
+        );
         outcomes.add(form === null ? 'malformed' : plain === null ? 'undecodable' : 'decoded');
       }),
       { numRuns: rounds(6_000) },

@@ -73,10 +73,12 @@ function opened(name: string, bytes: Buffer, keys: readonly Uint8Array[]): Buffe
 function bodiesOfForms(name: string, pack: Buffer): Buffer[] {
   const storage = { readSync: (_: string, from: number, to: number) => pack.subarray(from, to) };
   const forms = new FormCodec(nodeDeflate, { crc32 });
-  return (readPackTable(storage as unknown as Storage, name) ?? []).flatMap(({ offset, length }) => {
-    const form = forms.parse(pack.subarray(offset, offset + length));
-    return form?.isCompressed ? [brotliDecompressSync(form.body)] : [];
-  });
+  return (readPackTable(storage as unknown as Storage, name) ?? []).flatMap(
+    ({ offset, length }) => {
+      const form = forms.parse(pack.subarray(offset, offset + length));
+      return form?.isCompressed ? [brotliDecompressSync(form.body)] : [];
+    },
+  );
 }
 
 function* valuesOfIndex(file: Buffer): Iterable<Buffer> {

@@ -44,6 +44,10 @@ export class RescueStore extends ReplicaStore {
     return super.admit(device, credential);
   }
 
+  override readForm(): null {
+    return null;
+  }
+
   override readBlob(_hash: string): null {
     return null;
   }

@@ -38,7 +38,8 @@ export async function damagedVersions(
 function unreadableChunks(replica: Replica, files: ReadonlySet<Path>): ReadonlySet<string> {
   const { blobs, tables, knownDamage } = replica;
   const lost = new Set(Object.keys(knownDamage.state.chunks));
-  for (const { hash } of indexedChunksIn(tables, files)) if (blobs.read(hash) === null) lost.add(hash);
+  for (const { hash } of indexedChunksIn(tables, files))
+    if (blobs.read(hash) === null) lost.add(hash);
   // A base has fewer deltas than each chunk that depends on it.
   for (const delta of blobs.chains.allDeltas().toSorted((a, b) => a.form!.deltas - b.form!.deltas))
     if (blobs.chains.basesOf(delta).some((base) => lost.has(base))) lost.add(delta.hash);

@@ -2,7 +2,8 @@
 import { WnError } from '../../core/errors.js';
 import { SYNC_ABSENT_BLOBS_MAX, SYNC_WANTS_PER_PAGE } from '../../core/limits.js';
 import { FEW_CHUNKS, type ChunkShare } from './chunkReservations.js';
-import { packBlobs, type PackedFrame } from './pack.js';
+import type { ChunkWant } from './deltaRetries.js';
+import { packBlobs, packForm, type PackedFrame } from './pack.js';
 import type { SyncStoreQueries } from './store.js';
 
 /** Most chunks that a side may have asked for at a time. */
@@ -18,10 +19,18 @@ export class ChunkQueue {
   length = 0;
   /** Gets each chunk that leaves the queue. */
   onNext: ((hash: string) => void) | null = null;
-  private readonly wants: string[][] = [];
+  /** Each has its next chunk at the end. */
+  private readonly wants: {
+    readonly hashes: string[];
+    readonly bases: ReadonlySet<string> | null;
+  }[] = [];
 
   constructor(
-    private readonly store: Pick<SyncStoreQueries, 'readBlob' | 'holdsBlob'>,
+    private readonly store: Pick<
+      SyncStoreQueries,
+      'readBlob' | 'readForm' | 'deltasOfBlob' | 'holdsBlob'
+    >,
+    private readonly sendsForms: boolean,
     /** True for a chunk that the peer has no room for. */
     private readonly isDeclined: (hash: string) => boolean,
     /** Set if the peer is an anchor, which needs no chunk that goes to another anchor. */
@@ -29,22 +38,34 @@ export class ChunkQueue {
   ) {}
 
   /** Throws `invalid` for too many. */
-  add(hashes: readonly string[]): void {
+  add({ hashes, bases }: ChunkWant): void {
     this.length += hashes.length;
     if (this.length > OPEN_WANTS_MAX) throw new WnError('invalid', 'a WANT out of turn');
-    const longer = this.wants.findIndex(({ length }) => length > hashes.length);
-    this.wants.splice(longer === -1 ? this.wants.length : longer, 0, hashes.toReversed());
+    const longer = this.wants.findIndex((want) => want.hashes.length > hashes.length);
+    this.wants.splice(longer === -1 ? this.wants.length : longer, 0, {
+      hashes: this.basesFirst(hashes).toReversed(),
+      bases: bases === undefined ? null : new Set(bases),
+    });
     if (hashes.length > FEW_CHUNKS)
       this.share?.reserve(hashes.filter((hash) => this.store.holdsBlob(hash)));
   }
 
+  private basesFirst(hashes: readonly string[]): readonly string[] {
+    if (!this.sendsForms) return hashes;
+    const ranked = hashes.map((hash) => ({ hash, deltas: this.store.deltasOfBlob?.(hash) ?? 0 }));
+    return ranked.sort((a, b) => a.deltas - b.deltas).map(({ hash }) => hash);
+  }
+
   next(): PackedFrame | null {
-    const hash = this.wants[0]?.pop();
-    if (hash === undefined) return null;
-    if (this.wants[0]?.length === 0) this.wants.shift();
+    const [want] = this.wants;
+    const hash = want?.hashes.pop();
+    if (want === undefined || hash === undefined) return null;
+    if (want.hashes.length === 0) this.wants.shift();
     this.length -= 1;
     this.onNext?.(hash);
     const isLeft = this.isDeclined(hash) || this.share?.leaves(hash) === true;
+    const form = this.sendsForms && !isLeft ? this.store.readForm?.(hash, want.bases) : null;
+    if (form) return packForm(hash, form);
     const [packed = null] = packBlobs(isLeft ? NO_CHUNKS : this.store, [hash]);
     if (packed?.blobs !== 0 || isLeft) return packed;
     this.absent += 1;

@@ -13,7 +13,7 @@ const RETRIES_PER_PAGE = SYNC_WANTS_PER_PAGE / 2;
 export interface ChunkWant {
   readonly hashes: readonly string[];
   /** If set, the peer may send deltas only on these chunks. */
-  readonly bases?: readonly string[];
+  readonly bases?: readonly string[] | undefined;
 }
 
 interface UnstoredDelta {

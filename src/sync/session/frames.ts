@@ -10,12 +10,14 @@
  *   4 PART    last?, bytes of a RUNS that exceeds a frame
  *   5 CREDIT  bytes
  *   6 END     commits, satisfied?, digest
- *   7 WANT    [hash…]
+ *   7 WANT    [hash…], [base…]?     with bases, a delta may use only those (`deltaRetries.ts`)
  *   8 BLOB    hash, bytes | null
  *   9 DONE    commits, blobs, held back, digest
  *  10 ERROR   code, text
  *  11 BUNDLE  workspace
  *  12 STORED  commits
+ *  13 FORM    hash, form            instead of BLOB (`repo/blobs/forms.ts`)
+ *  14 COMPRESSED bytes              a RUNS, PART or RECORDS as a Brotli stream (`compressedFrames.ts`)
  * 128 LEDGER  index                 last entry of the sender's strong log (`strong.ts`)
  * 129 RECORDS after, last?, bytes   the records after an entry, framed as in segments
  * 130 RECOVERED index, [[index, group, by the recovery key?]…]    instead of LEDGER after a recovery
@@ -65,6 +67,7 @@ import {
   identityCodec,
   list,
   nullable,
+  optional,
   record,
   text,
   uint,
@@ -97,7 +100,9 @@ import { EPOCH_BYTES, LOG_HEADS_CODEC, logKey, countHeads, type LogHeads } from 
 import type { CommitRun } from './store.js';
 
 /** Releases from 0.6.0 on speak version 9. An older peer is refused (`hello.ts`). */
-export const SYNC_VERSIONS: readonly number[] = [9];
+export const SYNC_VERSIONS: readonly number[] = [9, 10];
+/** Adds FORM, COMPRESSED, and the bases in a WANT. */
+export const FIRST_VERSION_WITH_FORMS = 10;
 
 export const NONCE_BYTES = 16;
 const HASH_BYTES = 32;
@@ -253,7 +258,10 @@ const MESSAGES = {
   credit: { bytes: uint('credit') },
   /** `satisfied` if the sender holds everything in the peer's HAVE and wants no blobs. */
   end: { commits: COMMITS, satisfied: YES_NO, digest: DIGEST },
-  want: { hashes: some(list('wants', hex('hash'), SYNC_WANTS_PER_PAGE), 'WANT') },
+  want: {
+    hashes: some(list('wants', hex('hash'), SYNC_WANTS_PER_PAGE), 'WANT'),
+    bases: optional(list('bases', hex('base'), SYNC_WANTS_PER_PAGE)),
+  },
   /** Without bytes if the sender doesn't hold the blob. */
   blob: { hash: hex('hash'), bytes: nullable(filled('blob', CHUNK_BYTES_MAX)) },
   /** `heldBack` counts those of the commits that wait for others or were refused. */
@@ -262,6 +270,8 @@ const MESSAGES = {
   bundle: { workspace: id('workspace') },
   /** Number of the peer's commits stored so far in this session. */
   stored: { commits: COMMITS },
+  form: { hash: hex('hash'), bytes: filled('form', CHUNK_BYTES_MAX) },
+  compressed: { bytes: filled('frame') },
 };
 
 /** About the strong log (`strong.ts`). */
@@ -393,7 +403,7 @@ export type HelloMessage = MessageOf<'hello'>;
 export type AboutMessage = MessageOf<'about'>;
 export type HaveMessage = MessageOf<'have'>;
 export type EndMessage = MessageOf<'end'>;
-export type BlobMessage = MessageOf<'blob'>;
+export type BlobMessage = MessageOf<'blob' | 'form'>;
 export type DoneMessage = MessageOf<'done'>;
 
 export function isStrongLogMessage(message: SyncMessage): message is StrongLogMessage {

@@ -28,11 +28,18 @@ import type { StrongLogTransfer } from './strong.js';
 import { FEW_CHUNKS, type ChunkShare } from './chunkReservations.js';
 import { OPEN_WANTS_MAX } from './chunkQueue.js';
 import type { RoomNotices } from './roomNotices.js';
+import { DeltaRetries, type ChunkWant } from './deltaRetries.js';
 
 export interface IncomingConfig {
   readonly store: Pick<
     SyncStoreQueries,
-    'headsAt' | 'blobsWanted' | 'smallBlobsWanted' | 'blobsThatFit' | 'pendingCommits'
+    | 'headsAt'
+    | 'blobsWanted'
+    | 'smallBlobsWanted'
+    | 'blobsThatFit'
+    | 'pendingCommits'
+    | 'holdsBlob'
+    | 'replacedBlobs'
   >;
   readonly room?: RoomNotices;
   /** Set if chunks may be left to other exchanges. */
@@ -55,10 +62,13 @@ export interface IncomingConfig {
   readonly strong?: Pick<StrongLogTransfer, 'expectsRecords' | 'isPeerWaiting'>;
 }
 
+const NO_WANT: ChunkWant = { hashes: [] };
+
 export class IncomingStream {
   private readonly assembly = new PartAssembler();
   private readonly asked = new Set<string>();
   private readonly absent = new Set<string>();
+  private readonly retries: DeltaRetries;
   /** Bytes that the peer may still send, and the total that it may have in flight. */
   private window = SYNC_CREDIT_BYTES;
   private credit = SYNC_CREDIT_BYTES;
@@ -105,7 +115,9 @@ export class IncomingStream {
   /** True if this side had no commit when the session began. */
   fillsNewCopy = false;
 
-  constructor(private readonly config: IncomingConfig) {}
+  constructor(private readonly config: IncomingConfig) {
+    this.retries = new DeltaRetries(config.store);
+  }
 
   /** Number of requested chunks that the peer doesn't hold either. */
   get blobsAbsent(): number {
@@ -113,16 +125,17 @@ export class IncomingStream {
   }
 
   /**
-   * Handles RUNS, PART or BLOB. Returns the runs completed by it. Throws `invalid` for a violation
+   * Handles RUNS, PART, BLOB or FORM. Returns the runs completed by it. Throws `invalid` for a violation
    * of the protocol.
    */
-  take(message: MessageOf<'runs' | 'part' | 'blob'>, frame: Uint8Array): readonly CommitRun[] {
+  take(message: MessageOf<'runs' | 'part'> | BlobMessage, frame: Uint8Array): readonly CommitRun[] {
     if (!this.config.receiving) throw new WnError('invalid', 'content in the wrong direction');
     if (frame.byteLength > this.window) throw new WnError('invalid', 'content beyond the credit');
     this.window -= frame.byteLength;
-    const mark = message.type === 'blob' ? blobDigestInput(message.hash, message.bytes) : frame;
+    const isChunk = message.type === 'blob' || message.type === 'form';
+    const mark = isChunk ? blobDigestInput(message.hash, message.bytes) : frame;
     if (this.config.isInProcess !== true) this.digest = extendDigest(this.digest, mark);
-    if (message.type === 'blob') {
+    if (isChunk) {
       this.takeBlob(message, frame.byteLength);
       return [];
     }
@@ -152,7 +165,9 @@ export class IncomingStream {
       this.owed += bytes;
       return;
     }
-    this.chunks.push({ hash: blob.hash, bytes: blob.bytes });
+    const isForm = blob.type === 'form';
+    if (isForm) this.retries.noteForm(blob.hash, blob.bytes);
+    this.chunks.push({ hash: blob.hash, bytes: blob.bytes, ...(isForm && { isForm }) });
     this.chunksWaiting += bytes;
   }
 
@@ -185,6 +200,7 @@ export class IncomingStream {
     this.unasked = true;
     this.blobs += this.keeping.length - refused;
     for (const hash of this.keeping) this.config.share?.release(hash);
+    this.retries.noteKept(this.keeping);
     this.keeping = [];
     this.falseBlobs += refused;
     if (this.live) this.askAgain();
@@ -278,9 +294,10 @@ export class IncomingStream {
     if (this.isDeclining) return [];
     const arrived = new Set(this.chunks.map(({ hash }) => hash));
     const isOpen = (hash: string): boolean =>
-      ![this.asked, this.absent, arrived].some((set) => set.has(hash)) && !share?.leaves(hash);
+      ![this.asked, this.absent, this.retries, arrived].some((set) => set.has(hash)) &&
+      !share?.leaves(hash);
     const small = (store.smallBlobsWanted?.() ?? []).filter(isOpen);
-    return this.ask(small.slice(0, OPEN_WANTS_MAX - this.asked.size));
+    return this.ask({ hashes: small.slice(0, OPEN_WANTS_MAX - this.asked.size) });
   }
 
   /** Checks for missing chunks again, after something else arrived that may refer to some. */
@@ -330,12 +347,13 @@ export class IncomingStream {
   private wantOrSettle(end: EndMessage, greetings: readonly Uint8Array[]): readonly SyncEffect[] {
     const hasGrown = this.config.strong?.isPeerWaiting === true;
     const nothingDue = this.satisfied && end.commits === 0 && !hasGrown;
-    const wanted = nothingDue ? [] : this.wants();
+    const want = nothingDue ? NO_WANT : this.wants();
+    const wanted = want.hashes;
     // No new commit can travel until the exchange is over.
     this.hasPostponed = this.config.interleaves === true && wanted.length > FEW_CHUNKS;
     const isThrough = wanted.length === 0 || this.hasPostponed;
     const notice = nothingDue || !(isThrough || this.isDeclining) ? [] : this.noteRoom();
-    if (!isThrough) return [...notice, ...this.ask(wanted)];
+    if (!isThrough) return [...notice, ...this.ask(want)];
     this.done = true;
     if (nothingDue || this.config.isDryRun === true) return [];
     const done = sendMessage({
@@ -375,11 +393,13 @@ export class IncomingStream {
     return runs.length === 0 ? [] : [sendMessage({ type: 'refused', runs })];
   }
 
-  private ask(hashes: readonly string[]): readonly SyncEffect[] {
+  private ask(want: ChunkWant): readonly SyncEffect[] {
+    const { hashes, bases } = want;
     if (hashes.length === 0) return [];
+    this.retries.noteAsked(want);
     for (const hash of hashes) this.asked.add(hash);
     if (hashes.length > FEW_CHUNKS) this.config.share?.reserve(hashes);
-    return [...this.widen(), sendMessage({ type: 'want', hashes })];
+    return [...this.widen(), sendMessage({ type: 'want', hashes, ...(bases && { bases }) })];
   }
 
   /**
@@ -412,10 +432,10 @@ export class IncomingStream {
   }
 
   /** Returns the next page of wanted chunks, without those that the peer lacks or others fetch. */
-  private wants(): readonly string[] {
+  private wants(): ChunkWant {
     const { receiving, wantsBlobs, store, share } = this.config;
-    if (!receiving || !wantsBlobs) return [];
-    const skipped = this.absent.size + (share?.reservedByOthers ?? 0);
+    if (!receiving || !wantsBlobs) return NO_WANT;
+    const skipped = this.absent.size + this.retries.size + (share?.reservedByOthers ?? 0);
     const limit = SYNC_WANTS_PER_PAGE + skipped;
     const all =
       this.absent.size < SYNC_ABSENT_BLOBS_MAX
@@ -424,6 +444,6 @@ export class IncomingStream {
     const wanted = new Set(all.filter((hash) => !this.absent.has(hash)));
     this.awaited = [...wanted].filter((hash) => share?.leaves(hash));
     for (const hash of this.awaited) wanted.delete(hash);
-    return [...wanted].slice(0, SYNC_WANTS_PER_PAGE);
+    return this.retries.nextWant([...wanted]);
   }
 }

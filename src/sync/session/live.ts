@@ -178,7 +178,7 @@ export class FollowPhase {
       case 'want':
         this.upload?.noteWant(message.hashes, (hash) => this.config.store.holdsBlob(hash));
         this.isUploadNews ||= this.upload?.isEmpty === false;
-        return this.config.chunks.add(message.hashes);
+        return this.config.chunks.add(message);
       case 'stored':
         if (message.commits < this.acknowledged || message.commits > out.commits) {
           throw new WnError('invalid', 'a receipt for commits that were never sent');

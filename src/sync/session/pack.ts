@@ -116,6 +116,11 @@ export function* packBlobs(
   }
 }
 
+export function packForm(hash: string, bytes: Uint8Array): PackedFrame {
+  const frame = encodeMessage({ type: 'form', hash, bytes });
+  return { frame, commits: 0, blobs: 1, mark: blobDigestInput(hash, bytes) };
+}
+
 /** Joins PARTs into a RUNS message of at most `SYNC_MESSAGE_BYTES_MAX`. */
 export class PartAssembler {
   private parts: Uint8Array[] = [];

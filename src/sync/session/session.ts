@@ -21,6 +21,7 @@ import { digestWithGreetings } from './digest.js';
 import { sendMessage, sends, type SyncEffect, type SyncEvent } from './effects.js';
 import {
   decodeMessage,
+  FIRST_VERSION_WITH_FORMS,
   isChannelPurpose,
   encodeMessage,
   type DoneMessage,
@@ -63,6 +64,7 @@ import { CommitRouting } from './routing.js';
 import type { SessionConfig } from './sessionConfig.js';
 import { RoomNotices } from './roomNotices.js';
 import { WaitNotices } from './waitNotices.js';
+import type { ChunkWant } from './deltaRetries.js';
 
 /** State that exists once the peer is admitted. */
 interface Halves {
@@ -77,6 +79,7 @@ export class SyncSession {
   private halves: Halves | null = null;
   /** The vector assumed for the peer when commits were sent before its answer. */
   private assumed: HeadsVector | null = null;
+  private assumedVersion = 0;
   private readonly first: FirstExchange;
   private endSent = false;
   private readonly said = new PeerStatements();
@@ -123,6 +126,11 @@ export class SyncSession {
 
   get hasFollowed(): boolean {
     return this.live !== null;
+  }
+
+  /** Until the peer's greeting, the last session says so. A peer may not go back to a lower version. */
+  get takesCompressedFrames(): boolean {
+    return (this.opening.peer?.version ?? this.assumedVersion) >= FIRST_VERSION_WITH_FORMS;
   }
 
   get peer(): AdmittedPeer | null {
@@ -221,7 +229,7 @@ export class SyncSession {
     ]);
     const assumed = this.opening.assumed();
     if (assumed !== null) {
-      this.assumed = assumed.have;
+      [this.assumed, this.assumedVersion] = [assumed.have, assumed.version];
       this.out.add(packRuns(this.first.runsBeyond(assumed.have)));
     }
     return sends([...flight, ...this.out.frames()]);
@@ -281,6 +289,7 @@ export class SyncSession {
       peer,
       chunks: new ChunkQueue(
         store,
+        peer.version >= FIRST_VERSION_WITH_FORMS,
         this.room.isDeclinedByPeer,
         sharesUploads ? uploads : undefined,
       ),
@@ -309,6 +318,7 @@ export class SyncSession {
     switch (message.type) {
       case 'runs':
       case 'part':
+      case 'form':
       case 'blob': {
         const runs = halves.incoming.take(message, frame);
         this.routing.noteRuns(halves.peer, runs);
@@ -357,7 +367,7 @@ export class SyncSession {
         incoming.takeEnd(message, peer.greetings);
         return this.advance();
       case 'want':
-        return this.onWant(halves, message.hashes);
+        return this.onWant(halves, message);
       case 'awaited':
         said.awaitsChunks ||= message.hashes.some((hash) => this.config.store.holdsBlob(hash));
         return [];
@@ -402,15 +412,15 @@ export class SyncSession {
     return [...reports, ...flight, ...this.advance()];
   }
 
-  private onWant({ peer, chunks }: Halves, hashes: readonly string[]): readonly SyncEffect[] {
+  private onWant({ peer, chunks }: Halves, want: ChunkWant): readonly SyncEffect[] {
     const inTurn =
       this.endSent && peer.sending && chunks.length === 0 && this.said.receipt === null;
     if (!inTurn) throw new WnError('invalid', 'a WANT out of turn');
     const { store } = this.config;
     const promises = store.keepsAllVersions === true && !this.hasPromised;
     this.hasPromised = true;
-    chunks.add(hashes);
-    const noRoom = peer.receiving ? [] : this.room.answer(hashes);
+    chunks.add(want);
+    const noRoom = peer.receiving ? [] : this.room.answer(want.hashes);
     return [...(promises ? [sendMessage({ type: 'keeps' })] : []), ...noRoom, ...this.advance()];
   }
 

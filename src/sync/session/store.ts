@@ -20,6 +20,7 @@ import type { CommitSources } from './commitSources.js';
 import type { KnownDamage } from '../../repo/damage/record.js';
 import type { ErasureState } from '../../repo/purge/api.js';
 import type { DeclinedChunks } from '../../repo/upkeep/api.js';
+import type { Deflate } from '../../core/ports.js';
 
 export type { Chunk, AdvertisedLogHead, IngestResult, RejectedRun, CommitRun };
 
@@ -74,6 +75,7 @@ export interface StrongLogStore {
 }
 
 export interface SyncStoreQueries {
+  readonly deflate: Deflate;
   /** Missing if there is no strong log. */
   readonly strong?: StrongLogStore | undefined;
   readonly workspace: WorkspaceId;
@@ -136,6 +138,12 @@ export interface SyncStoreQueries {
   declinedBlobs?(): DeclinedChunks | null;
   /** The result may be part of `buffer`. */
   readBlob(hash: string, buffer?: Uint8Array): Uint8Array | null;
+  /** Null if the chunk goes raw, or is missing. With `bases`, a delta uses only those. */
+  readForm?(hash: string, bases: ReadonlySet<string> | null): Uint8Array | null;
+  /** The length of a stored chunk's chain. It is above that of each of its bases. */
+  deltasOfBlob?(hash: string): number;
+  /** Stored chunks that the wanted ones replace, and that a peer may use as bases. */
+  replacedBlobs?(): readonly string[];
   holdsBlob(hash: string): boolean;
   /** True for a peer that gets all chunks from the other anchors, too. */
   isAnchor?(peer: DeviceId): boolean;

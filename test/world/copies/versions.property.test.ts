@@ -66,7 +66,11 @@ class Team {
   }
 
   async kill(machine: SimMachine): Promise<void> {
-    const line = this.#random.pick([['sync'], ['gc', '--old-versions', '0s'], ['pull', '--old-versions']]);
+    const line = this.#random.pick([
+      ['sync'],
+      ['gc', '--old-versions', '0s'],
+      ['pull', '--old-versions'],
+    ]);
     const command = machine.start(...line);
     await this.world.advance(this.#random.int(1, 60));
     await (this.#random.bool() ? command.kill() : machine.reboot());
