@@ -37,6 +37,7 @@ import type {
   StrongLogStore,
   SyncStore,
 } from '../../src/sync/session/store.js';
+import { nodeDeflate } from '../../src/node/deflate.js';
 
 const CAP = hashHex('wn/cap/1', Buffer.from('everybody'));
 const NODE = 'ab'.repeat(16);
@@ -61,6 +62,7 @@ interface Log {
 
 /** Members are admitted if the founder has signed their device id. */
 export class MemoryStore implements SyncStore, BundleSource {
+  readonly deflate = nodeDeflate;
   readonly device: DeviceId;
   readonly held = new Map<CommitId, Held>();
   readonly chunks = new Map<string, Uint8Array>();
