@@ -21,7 +21,7 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   static override readonly purpose = 'care';
   static override readonly description =
     'Reports all that wn status finds: work that isn’t committed, sent, accepted or written. It ' +
-    'also checks the remotes, the quorum, clocks, versions of wn, rights that end soon, the key’s passphrase, whether one lost machine would lose control of the workspace, the ' +
+    'also checks the remotes, the quorum, clocks, versions of wn, rights that end soon, the key’s passphrase, whether one lost machine would lose old versions or control of the workspace, the ' +
     'schedule, and disks. It calls each remote and voter, but commits and syncs ' +
     'nothing. Each problem and warning comes with its repair.\n\n' +
     'wn exits with 4 if there is a problem. With --quiet it prints nothing otherwise, so cron ' +

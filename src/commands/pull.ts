@@ -18,7 +18,7 @@ export default class Pull extends ExchangeCommand {
     ...gitFlagsOfPull,
     'old-versions': Flags.boolean({
       description:
-        'Also fetch the old versions of large files that this copy has left out. Exit with 3 if some are still missing.',
+        'Also fetch the old versions of large files that this copy has left out, and skip none from now on. Exit with 3 if some are still missing.',
     }),
   };
   static override readonly examples = [

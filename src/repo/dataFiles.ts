@@ -190,7 +190,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     { holds: 'names', purge: 'keep', damage: 'rebuilt' },
     {
       config:
-        'JSON: `workspace` and `device` in hex, `name`, `remotes`, `settings`. `commandsMark` is the place mark of the copy in which somebody set a command, such as `core.sshCommand`. `commandsDeviceMark` hashes that folder’s inode with the user’s key file, for a new container. `oldVersionsUpToMs`: old versions up to this time may be missing',
+        'JSON: `workspace` and `device` in hex, `name`, `remotes`, `settings`. `commandsMark` is the place mark of the copy in which somebody set a command, such as `core.sshCommand`. `commandsDeviceMark` hashes that folder’s inode with the user’s key file, for a new container. `oldVersionsUpToMs`: old versions up to this time may be missing. `keepsOldVersions`: syncs skip none',
       'config-spare config-invalid':
         'JSON: the `text` and `modifiedMs` of the last valid `config`, against damage; and a `config` that a repair has replaced',
       'tree/disks.json': 'the mount points inside the folder',

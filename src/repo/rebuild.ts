@@ -71,7 +71,11 @@ export async function renewIndex(
 }
 
 /** Folds all commits and entries on disk that the index lacks, in causal order. */
-export async function rebuildIndexFromLogs(replica: Replica): Promise<void> {
+export function rebuildIndexFromLogs(replica: Replica): Promise<void> {
+  return replica.wanted.replaying(() => foldAllOnDisk(replica));
+}
+
+async function foldAllOnDisk(replica: Replica): Promise<void> {
   replica.damage = null;
   await removeHalfLoadedFiles(replica.ports.storage);
   await installStagedSegments(replica.ports.storage);

@@ -33,6 +33,7 @@ import { IndexCopySchedule } from './indexCopySchedule.js';
 import { CommitIntake } from './intake.js';
 import { reportRebuild, InProcessSharedLock, withWriterLock } from './lock.js';
 import { catchIndexDamage, INDEX_REBUILT, openSuccessor } from './openIndex.js';
+import { isPartialCopy } from './oldVersions.js';
 import type { PurgedNames } from './purge/names.js';
 import type { PurgeLedgerPort } from './purge/state.js';
 import {
@@ -144,6 +145,10 @@ export class Replica extends ReplicaState {
   async renewAfterCut(change?: () => Promise<void>): Promise<void> {
     this.rewrites += 1;
     await this.renew(change).finally(() => (this.rewrites += 1));
+  }
+
+  override get isPartialCopy(): boolean {
+    return isPartialCopy(this.config, this.author.joining);
   }
 
   /** Undefined for a copy without a strong log. */

@@ -27,6 +27,7 @@ import { withoutUntrustedCommands } from './trustedCommands.js';
 import { View } from './view.js';
 import type { LogHighWaterMarks } from './log/highWaterMarks.js';
 import { NO_PROGRESS, type ProgressPort } from '../core/progress.js';
+import { isPartialCopy } from './oldVersions.js';
 import { omitsFolders, OmittedFolders } from './omittedFolders.js';
 import { toHex } from '../core/bytes.js';
 import type { WindowCutter } from '../core/model/cutWindow.js';
@@ -103,6 +104,7 @@ export class ReplicaState {
       recordOf: (node) => this.fold.node(node),
       oldVersionsUpToMs: () =>
         omitsFolders(this.settings) ? Infinity : this.settings.oldVersionsUpToMs,
+      isPartialCopy: () => this.isPartialCopy,
       largeFileBytes: () => (omitsFolders(this.settings) ? 0 : LARGE_FILE_BYTES),
       omitted: () => new OmittedFolders(this),
     });
@@ -116,6 +118,10 @@ export class ReplicaState {
 
   get config(): Config {
     return this.settings;
+  }
+
+  get isPartialCopy(): boolean {
+    return isPartialCopy(this.settings, null);
   }
 
   get root(): NodeId {

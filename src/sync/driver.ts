@@ -176,6 +176,12 @@ class Drive {
           () => store.writeBlobs(effect.chunks),
           (refused) => ({ on: 'kept', refused }),
         );
+      case 'skip':
+        return void this.work(
+          () => store.oldVersions!.skip(effect.chunks),
+          () => ({ on: 'skipped' }),
+          () => ({ on: 'skipped' }),
+        );
       case 'readStrong': {
         const { after } = effect;
         // If the strong log can't be read here, the peer gets none of it. The session continues,

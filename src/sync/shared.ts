@@ -11,6 +11,7 @@ import { hasCode } from '../core/errors.js';
 import { Listeners } from '../core/listeners.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
 import { sleep } from '../core/retry.js';
+import { OldVersionStore } from '../repo/upkeep/api.js';
 import { isBeingRebuilt, tryCatchUp } from '../repo/openIndex.js';
 import { foldReadyPendingCommits, mayFoldPendingCommits } from '../repo/runs.js';
 import type { Replica } from '../repo/replica.js';
@@ -223,7 +224,7 @@ export class SharedReplica {
     rule: ArrivalRule = 'store',
   ): ReplicaStore {
     const Store = { store: SharedStore, drop: DroppingStore, refuse: RefusingStore }[rule];
-    return new Store(this, checkpoints, this.lock, limiter);
+    return new Store(this, checkpoints, this.lock, limiter, rule !== 'store');
   }
 
   /** Returns the store for a session that fetches chunks, and must leave the history as it is. */
@@ -262,17 +263,22 @@ class SharedStore extends ReplicaStore {
   readonly downloads: ChunkReservations;
   readonly uploads: ChunkReservations;
   readonly sources: CommitSources | undefined;
+  readonly oldVersions: OldVersionStore;
 
   constructor(
     private readonly shared: SharedReplica,
     checkpoints: CheckpointStore | undefined,
     private readonly lock: ReadWriteLock,
     private readonly limiter: RateLimiter,
+    isRemoved = false,
   ) {
     super(shared.replica, checkpoints);
     this.downloads = shared.downloads;
     this.uploads = shared.uploads;
     this.sources = shared.sources;
+    // The operator of a removed anchor may delete its disk next.
+    const isKeeper = this.keepsAllVersions && !isRemoved;
+    this.oldVersions = new OldVersionStore(shared.replica, isKeeper, (write) => lock.write(write));
   }
 
   /**

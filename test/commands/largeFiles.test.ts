@@ -49,6 +49,19 @@ describe('large files', () => {
     return lap;
   }
 
+  /** Like a clone of version 0.9.0: it has skipped the old versions, and its only remote is `desk`. */
+  async function reliesOnDesk(): Promise<Machine> {
+    const former = `file:${box}-former`;
+    await desk.ok('remote', 'add', 'former', former);
+    await desk.ok('sync');
+    const lap = await joined(former);
+    await desk.ok('sync');
+    await desk.ok('remote', 'remove', 'former');
+    await lap.ok('remote', 'set-url', 'origin', desk.folder);
+    await lap.ok('sync');
+    return lap;
+  }
+
   async function addStorage(): Promise<void> {
     await desk.ok('remote', 'add', 'box', `file:${box}`);
     await desk.ok('sync');
@@ -69,7 +82,7 @@ describe('large files', () => {
   });
 
   it('take only their change in a bundle for a device that has them', async () => {
-    const lap = await joined(desk.folder);
+    const lap = await reliesOnDesk();
     fs.appendFileSync(join(lap.folder, 'film.mp4'), 'one more frame');
     await lap.ok('commit');
     const file = join(desk.root, 'bundle');
@@ -79,8 +92,8 @@ describe('large files', () => {
     assert.match((await lap.run('remote', 'remove', 'origin')).notices, /lacks 1 old version/);
   });
 
-  it('come without their old versions into a new copy, even after its index is rebuilt', async () => {
-    const lap = await joined(desk.folder);
+  it('stay without their old versions in a copy that has skipped them, even after its index is rebuilt', async () => {
+    const lap = await reliesOnDesk();
     await lap.ok('reindex');
     await lap.ok('sync');
     assert(filmOf(lap).equals(version(1)));
@@ -131,7 +144,7 @@ describe('large files', () => {
   }
 
   it('are all in the backup of a new copy, or the backup exits with 3', async () => {
-    const lap = await joined(desk.folder);
+    const lap = await reliesOnDesk();
     const file = join(desk.root, 'backup');
     await whileDeskIsAway(async () => {
       for (const command of ['backup', 'bundle']) {
@@ -146,7 +159,7 @@ describe('large files', () => {
   for (const source of ['folder', 'storage']) {
     it(`stop coming from a ${source} when the backup can’t be written`, async () => {
       await addStorage();
-      const lap = await joined(source === 'folder' ? desk.folder : `file:${box}`);
+      const lap = await (source === 'folder' ? reliesOnDesk() : joined(`file:${box}`));
       const context = lap.context();
       const chunks = new ChunksForFile(context, await openCurrentRepository(context)).notStored();
       assert.equal((await chunks.next()).done, false);
@@ -158,7 +171,7 @@ describe('large files', () => {
 
     it(`come from a ${source} without its newer commits, which only a pull brings`, async () => {
       await addStorage();
-      const lap = await joined(source === 'folder' ? desk.folder : `file:${box}`);
+      const lap = await (source === 'folder' ? reliesOnDesk() : joined(`file:${box}`));
       desk.write('a.md', 'half done\n');
       await desk.ok('commit', '--strong');
       desk.write('b.md', 'a draft\n');
@@ -175,7 +188,7 @@ describe('large files', () => {
   }
 
   it('are all in a storage that a new copy seeds, or each sync exits with 3', async () => {
-    const lap = await joined(desk.folder);
+    const lap = await reliesOnDesk();
     await lap.ok('remote', 'add', 'box', `file:${box}`);
     await whileDeskIsAway(async () => {
       for (const command of ['push', 'sync']) {
@@ -189,14 +202,14 @@ describe('large files', () => {
   });
 
   it('fail only the first sync with a new remote if no remote has them', async () => {
-    const lap = await joined(desk.folder);
+    const lap = await reliesOnDesk();
     await lap.ok('remote', 'add', 'origin', `file:${box}`);
     assert.equal((await lap.run('sync')).exit, 3);
     await lap.ok('sync');
   });
 
   it('are not fetched for a new remote that has them', async () => {
-    const lap = await joined(desk.folder);
+    const lap = await reliesOnDesk();
     await addStorage();
     await lap.ok('remote', 'add', 'box', `file:${box}`);
     await lap.ok('sync');
@@ -223,7 +236,7 @@ describe('large files', () => {
     await desk.ok('mv', 'film.mp4', 'films/film.mp4');
     desk.remove('films');
     const { commit } = await desk.ok('commit');
-    const lap = await joined(desk.folder);
+    const lap = await reliesOnDesk();
     assert.equal(chunkBytes(lap), 0);
     await desk.ok('undo', commit);
     await lap.ok('pull');
@@ -233,7 +246,7 @@ describe('large files', () => {
   });
 
   it('restore nothing while the remote with the version is out of reach', async () => {
-    const lap = await joined(desk.folder);
+    const lap = await reliesOnDesk();
     fs.renameSync(desk.folder, `${desk.folder}-away`);
     const { failure } = await lap.run('restore', 'film.mp4', '--at', commits[0]!);
     assert.equal(failure?.code, 'unreachable');

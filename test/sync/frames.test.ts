@@ -155,6 +155,15 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
   fc.record({ type: fc.constant('offer' as const), logs: oneLog }),
   fc.record({ type: fc.constant('waiting' as const), logs: oneLog }),
   fc.record({
+    type: fc.constant('holds' as const),
+    chunks: devices.map((all) => all.map((hash, at) => ({ hash, isList: at % 2 === 0 }))),
+  }),
+  fc.record({
+    type: fc.constant('held' as const),
+    isKeeper: fc.boolean(),
+    answers: fc.array(fc.boolean()),
+  }),
+  fc.record({
     type: fc.constant('fetch' as const),
     logs: oneLog,
     last: fc.boolean(),
@@ -283,6 +292,8 @@ const NUMBER = {
   reports: 155,
   wantReports: 156,
   waiting: 157,
+  holds: 158,
+  held: 159,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

@@ -80,6 +80,7 @@ import { missingContentCauses } from '../remotes/noRoom.js';
 import { oldVersionsNotes } from '../results/oldVersions.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
+import { isPartialCopy } from '../../repo/upkeep/api.js';
 import { WITHOUT } from '../../repo/omittedFolders.js';
 import { pullFromAnySource, type CopySource, type FirstPull } from './firstPull.js';
 import { asInvited, checkNoRunner, enrolDevice } from './joinAsMember.js';
@@ -422,7 +423,7 @@ export async function createCopyFrom(
       ...was,
       settings: config.settings,
       remotes: sources?.map(({ remote }) => remote) ?? [origin],
-      oldVersionsUpToMs: context.clock.wallMs(),
+      ...(isPartialCopy(config, joining) && { oldVersionsUpToMs: context.clock.wallMs() }),
     }));
     // In a copy that follows a tag, the folder's files are local edits, and aren't merged.
     if (hasFiles && followedTagName(config) === null)

@@ -175,7 +175,10 @@ async function fill(
   file: string,
 ): Promise<Pick<RestoreBackupResult, 'commits' | 'unwritten' | 'refusedCommits' | 'lacks'>> {
   const { bundle } = await openBackup(createReadStream(file));
-  const { rejected } = await importBackupBundle(bundle, new ReplicaStore(replica));
+  // The old versions that the copy had skipped stay skipped.
+  const { rejected } = await replica.wanted.replaying(() =>
+    importBackupBundle(bundle, new ReplicaStore(replica)),
+  );
   const refused = refusedHere(replica, basename(file), rejected);
   checkSomethingArrived(replica, refused);
   const { unwritten } = await work.updateFiles();

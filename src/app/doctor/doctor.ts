@@ -9,6 +9,7 @@ import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { say } from '../../core/phrase.js';
 import { mapConcurrent } from '../../core/pool.js';
 import { isRefusedLogin } from '../../core/retry.js';
+import { chunksOrListOf, type ChunkOrList } from '../../repo/blobs/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { Diagnosis } from '../findings/diagnosis.js';
 import { repairOf, type CopyFinding } from '../findings/finding.js';
@@ -33,6 +34,7 @@ import { checkFormat } from './formatCheck.js';
 import { checkKey } from './keyCheck.js';
 import { checkClosedModes } from './modeCheck.js';
 import { checkOlderMerges } from './olderMergesCheck.js';
+import { checkOldVersions, oldVersionsToCheck } from './oldVersionsCheck.js';
 import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
 import { diagnoseByProbes } from './probedDiagnosis.js';
 import { checkQuorum } from './quorumCheck.js';
@@ -65,13 +67,18 @@ export async function runChecks(
   await checkBeforeSync(given, here, { isForced: true });
   await watchLedger(new SharedReplica(here.replica, given.clock)).catch(rethrowIfBug);
   const listed = await listFindings(here, { showDistance: leastDistanceText }).catch(rethrowIfBug);
-  const { context, probes } = await probeWithAnyLogin(given, here, timeoutMs);
+  // The check of the disk reports a history that can't be read.
+  const old = await oldVersionsToCheck(here.replica).catch(rethrowIfBug);
+  const versions = old instanceof WnError ? [] : old;
+  const chunks = versions.flatMap(chunksOrListOf);
+  const { context, probes } = await probeWithAnyLogin(given, here, timeoutMs, chunks);
   const diagnosis = await diagnoseByProbes(context, here, probes);
   const isCutOff = diagnosis?.cause === 'offline' && probes.every(({ error }) => error !== null);
   const asksVoters = !isForScreen || !(isCutOff || diagnosis?.cause === 'access');
   const names: RemoteNames = isForScreen ? remoteNamesOf(here) : new Map();
   const checks: Record<string, () => readonly Finding[] | Promise<readonly Finding[]>> = {
     remotes: () => checkRemotes(here, probes),
+    history: () => checkOldVersions(here, versions, probes),
     quorum: () => (asksVoters ? checkQuorum(context, here, probes, timeoutMs, names) : []),
     clocks: () => checkClocks(probes),
     versions: () => [
@@ -132,21 +139,23 @@ async function probeWithAnyLogin(
   given: Context,
   here: Repository,
   timeoutMs: number,
+  chunks: readonly ChunkOrList[],
 ): Promise<{ readonly context: Context; readonly probes: readonly RemoteProbe[] }> {
-  const probes = await probeRemotes(given, here, timeoutMs);
+  const probes = await probeRemotes(given, here, timeoutMs, chunks);
   const isRefused = probes.some(({ error }) => error !== null && isRefusedLogin(error));
   const [schedule] = isRefused && !given.interactive ? readSchedules(given, here.location) : [];
   const ownKeys = schedule?.variables && ownKeysOf(schedule.variables.file);
   if (!ownKeys || ![ownKeys.general, ownKeys.folder].some((path) => existsSync(path)))
     return { context: given, probes };
   const context = { ...given, sshLogin: { ownKeys } };
-  return { context, probes: await probeRemotes(context, here, timeoutMs) };
+  return { context, probes: await probeRemotes(context, here, timeoutMs, chunks) };
 }
 
 async function probeRemotes(
   context: Context,
   here: Repository,
   timeoutMs: number,
+  chunks: readonly ChunkOrList[],
 ): Promise<readonly RemoteProbe[]> {
   const remotes = await throughUpLinks(here, here.replica.config.remotes, true);
   const storage = decidingRemoteOf(here);
@@ -154,6 +163,6 @@ async function probeRemotes(
   // Two logins must not ask for their passphrases at the same time.
   const atOnce = context.interactive ? 1 : REMOTES_AT_ONCE_MAX;
   return mapConcurrent(atOnce, isListed ? remotes : [...remotes, storage], (remote) =>
-    probeRemote(context, here, remote, timeoutMs, { comparesDecisions: true }),
+    probeRemote(context, here, remote, timeoutMs, { comparesDecisions: true, chunks }),
   );
 }

@@ -224,8 +224,17 @@ export async function pullChunks(
   return report instanceof WnError ? report : (report.error ?? report);
 }
 
-/** Makes this copy keep all versions, except in omitted folders. The next pull fetches the missing ones. */
+/**
+ * Makes this copy keep all versions, except in omitted folders, until `dropOldVersions` drops some.
+ * The next pull fetches the missing ones.
+ */
 export async function keepAllVersions({ replica }: Pick<Repository, 'replica'>): Promise<void> {
+  if (replica.config.keepsOldVersions !== true)
+    await replica.transact(() => replica.configure((was) => ({ ...was, keepsOldVersions: true })));
+  await wantSkippedVersions(replica);
+}
+
+async function wantSkippedVersions(replica: Replica): Promise<void> {
   if (replica.config.oldVersionsUpToMs === undefined) return;
   await replica.transact(async () => {
     const omitted = new OmittedFolders(replica);
@@ -247,7 +256,7 @@ export async function keepAllContents(replica: Replica): Promise<void> {
       }),
     );
   }
-  await keepAllVersions({ replica });
+  await wantSkippedVersions(replica);
 }
 
 /** The anchors and storages, which can confirm old versions. An SSH server is only another device. */
@@ -310,7 +319,7 @@ export async function dropOldVersions(
     const dropped = new Set(
       unused.filter((hash) => candidates.has(hash) && !unconfirmed.has(hash)),
     );
-    await replica.configure((config) => ({
+    await replica.configure(({ keepsOldVersions: _, ...config }) => ({
       ...config,
       oldVersionsUpToMs: Math.max(endedByMs, config.oldVersionsUpToMs ?? 0),
     }));

@@ -8,12 +8,15 @@ import type { DeviceId } from '../../core/model/ids.js';
 import { isDiskFull } from '../../node/disk/room.js';
 import { diskTimeMs } from '../../node/disk/probes.js';
 import type { Connection } from '../../node/net/connection.js';
+import type { ChunkOrList } from '../../repo/blobs/api.js';
+import { holdsWhole } from '../../repo/upkeep/api.js';
 import type { Remote } from '../../repo/config/api.js';
 import { aboutThisSide } from '../../sync/about.js';
 import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { decodeMessage, encodeMessage } from '../../sync/session/frames.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
+import { HoldingsQuery } from '../../sync/session/keeperQuestions.js';
 import { StrongLogProbe, type StrongLogComparison } from '../../sync/session/strongProbe.js';
 import { reportedFiles } from '../../sync/storage/damage.js';
 import { segmentsInListing, workspaceFolderName } from '../../sync/storage/names.js';
@@ -40,6 +43,8 @@ interface ProbeAnswer {
   /** The files of a storage that devices have reported as damaged. */
   readonly damagedFiles?: number;
   readonly decisions?: StrongLogComparison;
+  /** Which of the given `chunks` it has. Version 0.9.0 gives no answers. */
+  readonly holdings?: Pick<HoldingsQuery, 'isKeeper' | 'answers'>;
 }
 
 export interface RemoteProbe extends ProbeAnswer {
@@ -52,13 +57,13 @@ export async function probeRemote(
   here: Repository,
   remote: Remote,
   timeoutMs: number,
-  { comparesDecisions = false } = {},
+  { comparesDecisions = false, chunks = [] as readonly ChunkOrList[] } = {},
 ): Promise<RemoteProbe> {
   const { name } = remote;
   const log = comparesDecisions ? await strongLogProbeOf(here) : null;
   const answer = await retryBrokenLogin(
     context,
-    () => ask(context, here, remote, timeoutMs, log),
+    () => ask(context, here, remote, timeoutMs, log, chunks),
     timeoutMs,
   ).catch(rethrowIfBug);
   return answer instanceof WnError ? { name, error: answer } : { name, error: null, ...answer };
@@ -76,6 +81,7 @@ async function ask(
   remote: Remote,
   timeoutMs: number,
   log: StrongLogProbe | null,
+  chunks: readonly ChunkOrList[],
 ): Promise<ProbeAnswer> {
   const endpoint = endpointOf(remote, here.location.root);
   const { storage, folder, lan, device } = endpoint;
@@ -94,7 +100,7 @@ async function ask(
   const explain = (error: unknown): never => {
     throw explainDenial(here, remote, rethrowIfBug(error))!;
   };
-  if (folder !== null) return askFolder(context, here, remote, folder, log).catch(explain);
+  if (folder !== null) return askFolder(context, here, remote, folder, log, chunks).catch(explain);
   // An address without a device's key needs a login, which may ask for a passphrase.
   const answerMs = device !== null ? timeoutMs : Math.max(timeoutMs, SSH_LOGIN_MS);
   const late = new AbortController();
@@ -108,7 +114,7 @@ async function ask(
       : endpoint.open(context, here.replica.config, { signal })
   ).finally(cancel);
   try {
-    return await askProgram(here, connection, answerMs, log).catch(explain);
+    return await askProgram(here, connection, answerMs, log, chunks).catch(explain);
   } catch (error) {
     throw isPeerFailure(error) ? error : ((await connection.fault()) ?? error);
   }
@@ -126,6 +132,7 @@ async function askFolder(
   remote: Remote,
   folder: string,
   log: StrongLogProbe | null,
+  chunks: readonly ChunkOrList[],
 ): Promise<ProbeAnswer> {
   const there = await openFolderRemote(context, here, remote, folder);
   try {
@@ -136,7 +143,9 @@ async function askFolder(
     const { data } = there.location;
     const timeMs = diskTimeMs(data);
     const other = log && (await strongLogProbeOf(there));
+    const answers = new Map(chunks.map((one) => [one.hash, holdsWhole(there.replica, one)]));
     return {
+      holdings: { isKeeper: far.keepsAllVersions, answers },
       ...(log && other && { decisions: log.compareWith(other) }),
       isDiskFull: isDiskFull(data),
       isDamaged: there.replica.knownDamage.isAny,
@@ -153,6 +162,7 @@ async function askProgram(
   connection: Connection,
   timeoutMs: number,
   log: StrongLogProbe | null,
+  chunks: readonly ChunkOrList[],
 ): Promise<ProbeAnswer> {
   const { ports } = replica;
   const { clock } = ports;
@@ -162,15 +172,18 @@ async function askProgram(
   });
   const cancel = clock.after(timeoutMs, () => void channel.close());
   let answer: ProbeAnswer | null = null;
+  const holdings = new HoldingsQuery();
   try {
     await channel.send(encodeMessage(aboutThisSide(clock)));
     for (const frame of log?.frames ?? []) await channel.send(frame);
+    for (const frame of holdings.ask(chunks)) await channel.send(frame);
     const text = `${commandName('doctor')} has only checked the connection`;
     await channel.send(encodeMessage({ type: 'error', code: 'interrupted', text }));
     let isDamaged = false;
     for await (const frame of channel.frames()) {
       const message = decodeMessage(frame);
       log?.take(message);
+      holdings.take(message);
       if (message?.type === 'damage') isDamaged = message.isKnown;
       if (message?.type !== 'about') continue;
       const { program, wallMs, isDiskFull } = message;
@@ -184,5 +197,5 @@ async function askProgram(
     cancel();
     await channel.close();
   }
-  return { device, ...answer, ...(log && { decisions: log.result }) };
+  return { device, holdings, ...answer, ...(log && { decisions: log.result }) };
 }

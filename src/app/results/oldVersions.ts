@@ -1,7 +1,8 @@
 /** Tells the user about old versions of large files that this copy has left to its remotes. */
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
+import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
+import { missingOldVersions, oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { countWithNoun } from './counted.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
@@ -42,9 +43,17 @@ export async function contentsNotHereText(replica: Replica): Promise<string | nu
 
 /** For a new copy. */
 export async function oldVersionsNotes(replica: Replica, remote: string): Promise<UserText[]> {
-  const { length } = await oldVersionsNotHere(replica);
-  if (length === 0) return [];
+  const missing = await missingOldVersions(replica);
+  const isWanted = (ref: BlobRef): boolean =>
+    [...missingChunkHashes(replica.blobs, [ref])].some((hash) => replica.wanted.has(hash));
+  const wanted = missing.filter(isWanted).length;
+  const skipped = missing.length - wanted;
   return [
-    say`this copy leaves ${oldVersionsText(length)} at ${remote}, and fetches from there on demand; to keep everything here: ${FETCH_OLD_VERSIONS}`,
-  ];
+    skipped > 0
+      ? say`this copy leaves ${oldVersionsText(skipped)} at ${remote}, and fetches from there on demand; to keep everything here: ${FETCH_OLD_VERSIONS}`
+      : [],
+    wanted > 0
+      ? say`${oldVersionsText(wanted)} didn’t arrive; to check that another copy has everything: ${wn('doctor')}`
+      : [],
+  ].flat();
 }

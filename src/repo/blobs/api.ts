@@ -14,8 +14,11 @@ export {
   blobRefsInOps,
   blobWritesInOps,
   chunkHashesOfBlobs,
+  chunksOrListOf,
   currentBlobRefs,
   missingChunkHashes,
   type BlobWrite,
+  type ChunkOrList,
   type ChunkRequest,
+  type WantedOldChunk,
 } from './wanted.js';

@@ -1,10 +1,17 @@
 /**
  * Tracks the chunks that folded commits refer to but that aren't stored here. A sync requests them.
  *
- * A copy may leave old versions of large files to its remotes. It then wants a version from before
- * `Config.oldVersionsUpToMs` only while a file shows that version, or while a command asks for it.
- * A copy that leaves folders out treats all blobs so, because a file may still move into one.
+ * A copy may leave old versions of large files to its remotes (`../oldVersions.ts`). It then wants such
+ * a version only while a file shows it, or while a command asks for it. All of them are from before
+ * `Config.oldVersionsUpToMs`. A copy that leaves folders out treats all blobs so, because a file may
+ * still move into one.
+ *
+ *   row    = kind, origin?
+ *   origin = time as a big-endian double, worknode     of the newest version that has the chunk
+ *
+ * A row has an origin only while nothing but the arrival of large versions has asked for the chunk.
  */
+import { concat } from '../../core/bytes.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
 import type { OpGroup } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -19,6 +26,8 @@ import { decodeBlobRef, type BlobRef, type Blobs } from './blobs.js';
 export const WANTED_CHUNK = Uint8Array.of(0);
 /** A chunk that lists the chunks of a file. */
 const LIST = Uint8Array.of(1);
+const NO_ORIGIN = Buffer.alloc(0);
+const TIME_BYTES = 8;
 
 /** Files of up to about 16 MB are fetched before larger ones, the smallest first. */
 const SMALL_FILE_CHUNKS_MAX = 128;
@@ -31,6 +40,18 @@ const SMALL_CHUNKS_REMEMBERED_MAX = 1_024;
 export interface BlobWrite {
   readonly node: NodeId;
   readonly ref: BlobRef;
+}
+
+/** A chunk of a file, or a list that stands for itself and all chunks that it names. */
+export interface ChunkOrList {
+  readonly hash: string;
+  readonly isList: boolean;
+}
+
+export interface WantedOldChunk extends ChunkOrList {
+  readonly node: NodeId;
+  /** When the newest version with this chunk was written. */
+  readonly timeMs: number;
 }
 
 /** Chunks that one command needs from a remote, beyond those that this copy always wants. */
@@ -59,6 +80,7 @@ interface OmittedNodes {
 interface Source {
   readonly recordOf: (node: NodeId) => NodeState;
   readonly oldVersionsUpToMs: () => number | undefined;
+  readonly isPartialCopy: () => boolean;
   readonly largeFileBytes: () => number;
   readonly omitted: () => OmittedNodes;
 }
@@ -74,6 +96,7 @@ export class MissingChunkTracker {
   readonly recentWrites: BlobWrite[] = [];
   /** Wanted chunks that this process has seen, older versions first, since deltas build on those. */
   private readonly inOrder = new Set<string>();
+  private isReplaying = false;
   private readonly requests = new Set<ChunkRequest>();
   /** Wanted chunks of small files that this process has seen, each with its file's number of chunks. */
   private readonly small = new Map<string, number>();
@@ -91,12 +114,46 @@ export class MissingChunkTracker {
         this.recentWrites.splice(0, WRITES_REMEMBERED_MIN);
       this.notedBytes += ref.size;
       this.changes += 1;
-      if (this.isLarge(ref)) this.tables.setFlag(key.largeFile(node));
-      if (!this.mayLeaveOut(ref, timeMs)) this.want(ref);
+      const isLarge = this.isLarge(ref);
+      if (isLarge) this.tables.setFlag(key.largeFile(node));
+      // A commit that only arrives now may be old, too, but no keeper has spoken for its version.
+      if (this.mayLeaveOut(ref, timeMs) && (this.isReplaying || this.source.isPartialCopy()))
+        continue;
+      this.want(ref, isLarge ? encodeOrigin(node, timeMs) : NO_ORIGIN);
     }
   }
 
-  /** Whether this copy does without a blob that was written at `timeMs`, unless a file shows it. */
+  /** Runs a fold of commits that were here before. It must not want the versions that were skipped. */
+  async replaying<T>(fold: () => Promise<T>): Promise<T> {
+    const before = this.isReplaying;
+    this.isReplaying = true;
+    return fold().finally(() => (this.isReplaying = before));
+  }
+
+  /** The wanted chunks that only old versions of large files need. */
+  ofOldVersions(): readonly WantedOldChunk[] {
+    const chunks: WantedOldChunk[] = [];
+    for (const [at, row] of this.tables.prefix(key.table('blob'))) {
+      if (row.byteLength > 1)
+        chunks.push({ hash: at.slice(2), isList: row[0] === LIST[0], ...decodeOrigin(row) });
+    }
+    const nodes = [...new Set(chunks.map(({ node }) => node))];
+    const current = nodes.flatMap((node) => currentBlobRefs(this.source.recordOf(node)));
+    const shown = new Set(chunkHashesOfBlobs(this.blobs, current));
+    return chunks.filter(({ hash }) => !shown.has(hash));
+  }
+
+  /** Stops wanting chunks of `ofOldVersions`, unless something else has asked for them since. */
+  forgetOld(chunks: readonly WantedOldChunk[]): void {
+    this.changes += 1;
+    for (const { hash, timeMs } of chunks) {
+      const row = this.tables.get(key.blob(hash));
+      if (row !== undefined && row.byteLength > 1 && decodeOrigin(row).timeMs <= timeMs)
+        this.tables.remove(key.blob(hash));
+    }
+  }
+
+  /** Whether this copy may be without a blob that was written at `timeMs`, unless a file shows it. */
   mayLeaveOut(ref: BlobRef, timeMs: number): boolean {
     return this.isLarge(ref) && timeMs <= (this.source.oldVersionsUpToMs() ?? -Infinity);
   }
@@ -106,26 +163,28 @@ export class MissingChunkTracker {
     return size > this.source.largeFileBytes();
   }
 
-  want({ chunks }: BlobRef): void {
-    if ('list' in chunks) this.wantList(chunks.list);
-    else this.wantChunks(chunks);
+  want({ chunks }: BlobRef, origin: Buffer = NO_ORIGIN): void {
+    if ('list' in chunks) this.wantList(chunks.list, origin);
+    else this.wantChunks(chunks, origin);
   }
 
-  private wantList(hash: string, isPart = false): void {
-    if (!this.blobs.holds(hash)) return this.mark(hash, LIST, 1);
+  private wantList(hash: string, origin: Buffer, isPart = false): void {
+    if (!this.blobs.holds(hash)) return this.mark(hash, LIST, origin, 1);
     const list = this.blobs.listAt(hash);
-    if (list !== null && 'chunks' in list) this.wantChunks(list.chunks);
-    else if (!isPart) for (const part of new Set(list?.parts)) this.wantList(part, true);
+    if (list !== null && 'chunks' in list) this.wantChunks(list.chunks, origin);
+    else if (!isPart) for (const part of new Set(list?.parts)) this.wantList(part, origin, true);
   }
 
-  private wantChunks(chunks: readonly string[]): void {
+  private wantChunks(chunks: readonly string[], origin: Buffer): void {
     for (const chunk of chunks) {
-      if (!this.blobs.holds(chunk)) this.mark(chunk, WANTED_CHUNK, chunks.length);
+      if (!this.blobs.holds(chunk)) this.mark(chunk, WANTED_CHUNK, origin, chunks.length);
     }
   }
 
-  private mark(hash: string, kind: Uint8Array, fileChunks: number): void {
-    this.tables.put(key.blob(hash), kind);
+  private mark(hash: string, kind: Uint8Array, origin: Buffer, fileChunks: number): void {
+    const before = origin.length === 0 ? undefined : this.tables.get(key.blob(hash))?.subarray(1);
+    const stays = before !== undefined && (before.length === 0 || origin.compare(before) < 0);
+    this.tables.put(key.blob(hash), concat([kind, stays ? before : origin]));
     this.changes += 1;
     if (this.inOrder.size < ORDERED_CHUNKS_MAX) this.inOrder.add(hash);
     if (fileChunks <= SMALL_FILE_CHUNKS_MAX && this.small.size < SMALL_CHUNKS_REMEMBERED_MAX)
@@ -223,12 +282,24 @@ export class MissingChunkTracker {
   /** Call this after a chunk was stored. */
   arrived(hash: string): void {
     for (const request of this.requests) request.arrived?.(hash);
-    const kind = this.tables.get(key.blob(hash));
-    if (kind === undefined) return;
+    const row = this.tables.get(key.blob(hash));
+    if (row === undefined) return;
     this.tables.remove(key.blob(hash));
     this.inOrder.delete(hash);
-    if (kind[0] === LIST[0]) this.wantList(hash);
+    if (row[0] === LIST[0]) this.wantList(hash, Buffer.from(row.subarray(1)));
   }
+}
+
+/** Of two origins, the later one has the greater bytes. */
+function encodeOrigin(node: NodeId, timeMs: number): Buffer {
+  const time = Buffer.alloc(TIME_BYTES);
+  time.writeDoubleBE(timeMs);
+  return Buffer.concat([time, Buffer.from(node, 'hex')]);
+}
+
+function decodeOrigin(row: Uint8Array): Pick<WantedOldChunk, 'node' | 'timeMs'> {
+  const origin = Buffer.from(row.subarray(1));
+  return { timeMs: origin.readDoubleBE(), node: origin.toString('hex', TIME_BYTES) };
 }
 
 /** The blob that a worknode shows, and those in conflict with it. None for a deleted worknode. */
@@ -276,6 +347,16 @@ export function* chunkHashesOfBlobs(blobs: Blobs, contents: Iterable<BlobRef>): 
 /** Like `chunkHashesOfBlobs`, but only those that aren't stored here. */
 export function* missingChunkHashes(blobs: Blobs, contents: Iterable<BlobRef>): Iterable<string> {
   for (const hash of chunkHashesOfBlobs(blobs, contents)) if (!blobs.holds(hash)) yield hash;
+}
+
+export function chunksOrListOf({ chunks }: BlobRef): readonly ChunkOrList[] {
+  if ('list' in chunks) return [{ hash: chunks.list, isList: true }];
+  return chunks.map((hash) => ({ hash, isList: false }));
+}
+
+/** The chunk's own hash, and for a list all that it names, as far as the lists are here. */
+export function chunkHashesUnder(blobs: Blobs, { hash, isList }: ChunkOrList): Iterable<string> {
+  return isList ? listedHashes(blobs, hash) : [hash];
 }
 
 function* listedHashes(blobs: Blobs, hash: string, isPart = false): Iterable<string> {

@@ -61,6 +61,8 @@ export interface Config {
   readonly commandsDeviceMark?: string;
   /** Old versions of large files that were committed up to this time may be at remotes only. */
   readonly oldVersionsUpToMs?: number;
+  /** Set by `wn pull --old-versions`. Syncs then skip no old version. */
+  readonly keepsOldVersions?: true;
   /** The paths of `receive.without` when the files were last updated, with the folders then there. */
   readonly omittedFolders?: readonly {
     readonly path: string;
@@ -228,6 +230,7 @@ export function parseConfig(value: object): Config | null {
     ...(commandsMark !== undefined && { commandsMark }),
     ...(typeof commandsDeviceMark === 'string' && { commandsDeviceMark }),
     ...(typeof oldVersionsUpToMs === 'number' && { oldVersionsUpToMs }),
+    ...((value as Config).keepsOldVersions === true && { keepsOldVersions: true }),
     ...(Array.isArray(omittedFolders) && { omittedFolders }),
     ...(Array.isArray(knownAnchors) && { knownAnchors: knownAnchors.map(String) }),
     ...(Array.isArray(formerAnchors) && { formerAnchors: formerAnchors.map(String) }),

@@ -29,6 +29,7 @@ export {
 } from './largeFiles.js';
 export { longMessageAdvice, refuseLongMessages, shortenLongMessages } from '../longMessages.js';
 export { dueRepack, repack, repackArrived } from './repack.js';
+export { holdsWhole, isPartialCopy, OldVersionStore } from '../oldVersions.js';
 export { PurgeFilter } from './purgeFilter.js';
 export {
   mayComeBack,

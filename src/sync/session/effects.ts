@@ -5,6 +5,7 @@
  */
 import type { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import type { WantedOldChunk } from '../../repo/blobs/api.js';
 import type { StrongBranch } from '../../repo/strong/api.js';
 import { encodeMessage, type SyncMessage } from './frames.js';
 import type { ForkEvidence } from './have.js';
@@ -42,6 +43,8 @@ export type SyncEvent =
   | { readonly on: 'ingested'; readonly result: IngestResult }
   /** Result of `keep`, once durable. `refused` counts chunks that don't match their hash. */
   | { readonly on: 'kept'; readonly refused: number }
+  /** Result of `skip`, also after a failure, since the chunks then only stay wanted. */
+  | { readonly on: 'skipped' }
   /** The store failed, which is this side's fault. */
   | { readonly on: 'storeFailed'; readonly error: WnError }
   | { readonly on: 'closed'; readonly why: string | null }
@@ -65,6 +68,8 @@ export type SyncEffect =
   /** Stores these runs. The next `ingest` comes only after the answer. */
   | { readonly do: 'ingest'; readonly runs: readonly CommitRun[] }
   | { readonly do: 'keep'; readonly chunks: readonly Chunk[] }
+  /** Stops wanting chunks of old versions, because the peer keeps them. */
+  | { readonly do: 'skip'; readonly chunks: readonly WantedOldChunk[] }
   /** Reads records of the strong log to send, or stores received ones. */
   | { readonly do: 'readStrong'; readonly after: number; readonly upTo: number }
   | {
@@ -138,7 +143,7 @@ export interface SyncOutcome extends SentCommits {
   readonly rejected: readonly RejectedRun[];
   /** Sent commits that the peer refused, as far as it named them. */
   readonly rejectedByPeer: readonly RejectedRun[];
-  /** Set if the peer is a storage, or an anchor that was asked for chunks. */
+  /** Set if the peer is a storage or an anchor. Version 0.9.0 says so only once it is asked for chunks. */
   readonly keepsAllVersions?: true;
   /** Chunks that the peer wants, and that this side doesn't hold either. At most some thousand. */
   readonly peerLacksChunks?: readonly string[];

@@ -22,7 +22,7 @@
  * 129 RECORDS after, last?, bytes   the records after an entry, framed as in segments
  * 130 RECOVERED index, [[index, group, by the recovery key?]…]    instead of LEDGER after a recovery
  * 131 REFUSED [[[device, epoch, from, to, seq, id | null], reason]…]    before DONE
- * 132 KEEPS   (an anchor never drops old versions)    before its first BLOB
+ * 132 KEEPS   (an anchor never drops old versions)    before END (`keeperQuestions.ts`)
  * 133 ABOUT   program version, wall clock, disk full?    once the peer is admitted
  * 134 RECEIVED bytes                 of BLOB frames so far; also a sign of life (`chunkFlow.ts`)
  * 135 PIECE   last?, bytes of a BLOB frame
@@ -46,6 +46,8 @@
  * 154 ERASING erasing?, leftovers?   the sender hasn't erased all that was purged (`erasureNotices.ts`)
  * 155 REPORTS [[report, age]…]       signed reports of servers (`reports/exchange.ts`)
  * 156 WANT_REPORTS wanted, [[server, serial, age]…]    with those that the sender has
+ * 158 HOLDS   [[hash, list?]…]       does the peer have these chunks, and all that the lists name?
+ * 159 HELD    keeper?, [yes?…]       `keeper` if the sender is an anchor that others may rely on
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.
@@ -378,6 +380,9 @@ const REPORT_MESSAGES = {
   },
 };
 
+export const HOLDS_PER_PAGE = 1_024;
+const CHUNK_OR_LIST = record('chunk', { hash: hex('hash'), isList: YES_NO });
+
 const ALL_MESSAGES = {
   ...MESSAGES,
   ...ADVISORIES,
@@ -387,6 +392,8 @@ const ALL_MESSAGES = {
   ...REPORT_MESSAGES,
   /** The first commit of each log that the sender has stored, but doesn't apply yet. */
   waiting: { logs: LOGS },
+  holds: { chunks: list('chunks', CHUNK_OR_LIST, HOLDS_PER_PAGE) },
+  held: { isKeeper: YES_NO, answers: list('answers', YES_NO, HOLDS_PER_PAGE) },
 };
 const MESSAGE = union('message', 'type', ALL_MESSAGES, 0, {
   ledger: FIRST_IGNORABLE_TYPE,

@@ -32,6 +32,7 @@ import {
 } from './frames.js';
 import { vectorCovers, vectorEntries, vectorDifference, type HeadsVector } from './have.js';
 import { IncomingStream } from './incoming.js';
+import { KeeperQuestions } from './keeperQuestions.js';
 import { FollowPhase } from './live.js';
 import {
   Handshake,
@@ -86,8 +87,7 @@ export class SyncSession {
   private live: FollowPhase | null = null;
   private readonly strong: StrongLogTransfer;
   private ignored = 0;
-  /** True once the time for this side's KEEPS has passed. */
-  private hasPromised = false;
+  private readonly keeper: KeeperQuestions;
   /** Reason for an early end, kept while the store finishes. */
   private failure: WnError | null = null;
   private ending = false;
@@ -107,6 +107,7 @@ export class SyncSession {
     this.erasure = new ErasureNotices(config.store);
     this.waits = new WaitNotices(config.store);
     this.room = new RoomNotices(config.store);
+    this.keeper = new KeeperQuestions(config.store.oldVersions);
     this.opening = new Handshake(config);
     this.routing = new CommitRouting(config);
     this.first = new FirstExchange(config.store);
@@ -154,6 +155,7 @@ export class SyncSession {
 
   handle(event: SyncEvent): readonly SyncEffect[] {
     if (this.ended) return [];
+    if (event.on === 'skipped') this.keeper.busy = false;
     try {
       if (this.ending) return this.whileEnding(event);
       return this.on(event);
@@ -187,6 +189,7 @@ export class SyncSession {
         return this.salvage(
           this.following && event.why === null ? null : connectionLostError(event.why),
         );
+      case 'skipped':
       case 'news':
         this.live?.news();
         return this.advance();
@@ -334,6 +337,10 @@ export class SyncSession {
       case 'waiting':
         this.waits.take(message);
         return this.live === null ? [] : this.advance();
+      case 'holds':
+        return halves.peer.isUnproven ? [] : this.keeper.answer(message.chunks);
+      case 'held':
+        return [...this.keeper.take(message), ...this.advance()];
       case 'confirmed':
         return this.live?.takeConfirmed(message) ?? [];
       default:
@@ -379,6 +386,7 @@ export class SyncSession {
       case 'keeps':
         if (said.keepsAll) throw new WnError('invalid', 'a second KEEPS');
         said.keepsAll = true;
+        this.keeper.isPeerAnswering = incoming.end === null && peer.receiving;
         return [];
       case 'about':
         if (said.program !== null) throw new WnError('invalid', 'a second ABOUT');
@@ -416,12 +424,9 @@ export class SyncSession {
     const inTurn =
       this.endSent && peer.sending && chunks.length === 0 && this.said.receipt === null;
     if (!inTurn) throw new WnError('invalid', 'a WANT out of turn');
-    const { store } = this.config;
-    const promises = store.keepsAllVersions === true && !this.hasPromised;
-    this.hasPromised = true;
     chunks.add(want);
     const noRoom = peer.receiving ? [] : this.room.answer(want.hashes);
-    return [...(promises ? [sendMessage({ type: 'keeps' })] : []), ...noRoom, ...this.advance()];
+    return [...noRoom, ...this.advance()];
   }
 
   private onDone({ peer, chunks }: Halves, done: DoneMessage): readonly SyncEffect[] {
@@ -450,7 +455,8 @@ export class SyncSession {
       return [...this.waits.check(), ...moved, ...strong.effects(live.coveredStrongIndex)];
     }
     const { compared } = this.opening;
-    const effects = [...sends(out.frames()), ...incoming.effects(peer.greetings)];
+    const effects = [...sends([...out.frames(), ...this.keeper.ask(incoming, strong)])];
+    if (!this.keeper.isDeciding) effects.push(...incoming.effects(peer.greetings));
     if (incoming.end !== null && incoming.quiet)
       effects.push(...strong.storeArrived(!peer.receiving || incoming.rejected.length > 0));
     effects.push(...strong.effects(null, !incoming.done));
@@ -464,6 +470,8 @@ export class SyncSession {
       const { satisfied } = incoming;
       const digest = digestWithGreetings(peer.greetings, out.digest);
       const end = sendMessage({ type: 'end', commits: out.commits, satisfied, digest });
+      if (this.config.store.keepsAllVersions === true && peer.sending)
+        effects.push(sendMessage({ type: 'keeps' }));
       effects.push(...this.notices(), end);
     }
     const isThrough = this.endSent && incoming.done && this.acknowledged(incoming);
@@ -547,6 +555,7 @@ export class SyncSession {
       this.strong.settleAfterEnd(event);
       return this.whenIdle();
     }
+    if (event.on === 'skipped') return this.whenIdle();
     if (event.on !== 'ingested' && event.on !== 'kept' && event.on !== 'storeFailed') return [];
     this.settle(event);
     if (event.on === 'storeFailed') this.salvaging = false;
@@ -555,7 +564,7 @@ export class SyncSession {
 
   private whenIdle(): readonly SyncEffect[] {
     const incoming = this.halves?.incoming;
-    if (incoming?.busy === true || this.strong.busy) return [];
+    if (incoming?.busy === true || this.strong.busy || this.keeper.busy) return [];
     const rest = this.salvaging ? (incoming?.store() ?? []) : [];
     if (rest.length > 0) return rest;
     // The stored commits may rest on these entries, so those whose own commits are here count, too.

@@ -19,7 +19,7 @@ import type { ChunkReservations } from './chunkReservations.js';
 import type { CommitSources } from './commitSources.js';
 import type { KnownDamage } from '../../repo/damage/record.js';
 import type { ErasureState } from '../../repo/purge/api.js';
-import type { DeclinedChunks } from '../../repo/upkeep/api.js';
+import type { DeclinedChunks, OldVersionStore } from '../../repo/upkeep/api.js';
 import type { Deflate } from '../../core/ports.js';
 
 export type { Chunk, AdvertisedLogHead, IngestResult, RejectedRun, CommitRun };
@@ -82,6 +82,8 @@ export interface SyncStoreQueries {
   readonly device: DeviceId;
   /** True for an anchor, on which other copies may rely for old versions of large files. */
   readonly keepsAllVersions?: boolean;
+  /** Missing if the store skips no old versions, and vouches for none. */
+  readonly oldVersions?: OldVersionStore;
   /** True if the store takes neither commits nor entries of the strong log. */
   readonly takesOnlyChunks?: boolean;
   /** Missing if the store can't repair forks. */

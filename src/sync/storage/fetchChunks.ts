@@ -8,7 +8,14 @@ import { isSameSegmentRange } from './names.js';
 import type { SegmentFailure } from './reading.js';
 import type { Segment } from './segment.js';
 import type { StorageSession } from './session.js';
-import { chunkHashIn, chunkIdOf, chunkIdsIn, eachChunkId, holdsChunkTest } from './storedChunks.js';
+import {
+  chunkHashIn,
+  chunkIdOf,
+  chunkIdsIn,
+  eachChunkId,
+  holdsChunkTest,
+  keepsChunkTest,
+} from './storedChunks.js';
 import { readAhead } from './readAhead.js';
 
 /** Returns the segments that couldn't be read, each with the reason. */
@@ -16,10 +23,19 @@ export async function fetchWantedChunks(
   session: StorageSession,
   intake: FrameImporter,
 ): Promise<readonly (readonly [KnownSegment, SegmentFailure])[]> {
+  await skipOldVersions(session);
   const fetcher = new ChunkFetcher(session, intake);
   // Repeats, because a list may name chunks in a segment that came before it.
   while (await fetcher.round());
   return [...fetcher.failures];
+}
+
+async function skipOldVersions({ given: { store }, memory }: StorageSession): Promise<void> {
+  const skippable = store.oldVersions?.skippable() ?? [];
+  if (skippable.length === 0) return;
+  // A chunk that is wanted by its own hash stays wanted if the storage lacks it.
+  const wanted = new Set(store.blobsWanted(Infinity).map(chunkIdOf));
+  await store.oldVersions?.skip(skippable.filter(keepsChunkTest(memory, (id) => wanted.has(id))));
 }
 
 class ChunkFetcher {

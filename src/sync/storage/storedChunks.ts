@@ -14,7 +14,9 @@ import { fromHex, startsWithBytes, toHex } from '../../core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { bytes, hex, list, record, uint } from '../../core/encoding/codec.js';
 import { orNull } from '../../core/errors.js';
-import type { KnownSegment } from './memory.js';
+import { STORED_ABSENT_CHUNKS_MAX } from '../../core/limits.js';
+import type { ChunkOrList } from '../../repo/blobs/api.js';
+import type { KnownSegment, KnownStorageState } from './memory.js';
 import { isDeviceFolder, type ListedSegment } from './names.js';
 import { EMPTY_SEGMENT, type Segment, type SegmentHeader, type TimedFrame } from './segment.js';
 
@@ -65,6 +67,28 @@ export function holdsChunkTest(segments: readonly KnownSegment[]): (hash: string
     ids ??= new Set(segments.flatMap(({ chunks }) => [...eachChunkId(chunks)]));
     return ids.has(chunkIdOf(hash));
   };
+}
+
+/**
+ * Returns a test whether the storage says that it has a chunk, or a list with all its chunks. The
+ * list itself is unread, so it counts only if no chunk that the storage lacks could be in it.
+ * `isOutsideLists` is true for the id of a chunk that is known to belong elsewhere.
+ */
+export function keepsChunkTest(
+  { segments, absent, lostChunks, unreadable }: KnownStorageState,
+  isOutsideLists: (id: string) => boolean,
+): (chunk: ChunkOrList) => boolean {
+  const isStored = holdsChunkTest(segments.filter(({ goneMs }) => goneMs === undefined));
+  const gone = segments.flatMap(({ goneMs, chunks }) => (goneMs === undefined ? [] : [chunks]));
+  const lacking = [
+    ...absent.map(chunkIdOf),
+    ...[lostChunks, ...gone].flatMap((ids) => [...eachChunkId(ids)]),
+  ];
+  const areListsWhole =
+    absent.length < STORED_ABSENT_CHUNKS_MAX &&
+    Object.keys(unreadable).length === 0 &&
+    lacking.every((id) => isStored(id) || isOutsideLists(id));
+  return ({ hash, isList }) => isStored(hash) && (areListsWhole || !isList);
 }
 
 export function hasNoHistory({ spans, strong, replaces }: Omit<SegmentHeader, 'absent'>): boolean {

@@ -31,6 +31,13 @@ describe('a data file', function () {
     await commit(ann, path, text);
     await ben.json(['sync']);
   }
+  /** A clone skips old versions only if they are in a storage or at an anchor. */
+  async function cloneAs(name: string): Promise<Device> {
+    await ann.json(['remote', 'add', 'box', `file:${join(top, 'box')}`]);
+    await ann.json(['sync', 'box']);
+    await ann.in(top).json(['clone', `file:${join(top, 'box')}`, join(top, name)]);
+    return ann.in(join(top, name));
+  }
   async function conflictKinds(): Promise<string[]> {
     await ben.json(['sync']);
     const { items } = (await ben.json(['conflicts'])).result as { items: { kind: string }[] };
@@ -102,17 +109,13 @@ describe('a data file', function () {
     const large = (seed: number) => dataFile('csv', 1_100_000, 1, [seed]);
     for (const seed of [1, 2]) await commit(ann, 'a.csv', large(seed));
     await commit(ann, 'a.csv', edited(large(3), 100_007, 'x'));
-    const cloneAs = async (name: string): Promise<Device> => {
-      await ann.in(top).json(['clone', ann.root, join(top, name)]);
-      return ann.in(join(top, name));
-    };
     const [one, other] = [await cloneAs('one'), await cloneAs('other')];
     const patches = await one.run(['log', '-p', '-n', '1', 'a.csv']);
     assert.match(patches.stderr, /versions of a\.csv aren’t here.*wn pull --old-versions/);
     assert.match((await one.run(['diff', 'HEAD~1', 'HEAD'])).stdout, /^\+100007,x,/m);
-    fs.renameSync(ann.root, join(top, 'away'));
+    fs.renameSync(join(top, 'box'), join(top, 'away'));
     assert.match((await other.run(['blame', 'a.csv', '-L', '1,1'])).stderr, /aren’t here/);
-    fs.renameSync(join(top, 'away'), ann.root);
+    fs.renameSync(join(top, 'away'), join(top, 'box'));
     const blames = [ann, other].map((each) => each.run(['blame', 'a.csv', '-L', '1,2']));
     assert.equal((await blames[1]!).stdout, (await blames[0]!).stdout);
   });
@@ -125,8 +128,7 @@ describe('a data file', function () {
         4,
       );
     for (const price of [1, 2]) await commit(ann, 'a.json', list(price));
-    await ann.in(top).json(['clone', ann.root, join(top, 'new')]);
-    const copy = ann.in(join(top, 'new'));
+    const copy = await cloneAs('new');
     const search = await copy.run(['log', '-S', 'price']);
     assert.match(search.stderr, /a\.json, which aren’t here.*wn pull --old-versions/);
     const blame = ['blame', 'a.json', '-L', '3,4'];

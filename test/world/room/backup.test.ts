@@ -25,16 +25,12 @@ async function smallLaptop(world: SimWorld, source: string) {
   const ann = await found(world.machine('ann'));
   const commits = await commitVersions(ann);
   const disk = world.machine('ben').useSmallDisk(24 * MB);
-  const remote = source === 'storage' ? join(world.root, 'usb') : ann.folder;
-  const ben = world.machine('ben');
-  if (source === 'storage') {
-    await ann.ok('remote', 'add', 'usb', `file:${remote}`);
-    await ann.ok('sync');
-    await invite(world, ann, 'ben');
-  } else {
-    ben.env['WN_HOME'] = ann.home;
-    await ben.ok('clone', remote, '.');
-  }
+  const usb = join(world.root, 'usb');
+  await ann.ok('remote', 'add', 'usb', `file:${usb}`);
+  await ann.ok('sync');
+  const ben = await invite(world, ann, 'ben');
+  const remote = source === 'storage' ? usb : ann.folder;
+  if (source === 'folder') await ben.ok('remote', 'set-url', 'origin', remote);
   return { ben, disk, commits, unplug: () => renameSync(remote, `${remote}.away`) };
 }
 

@@ -1,0 +1,99 @@
+/**
+ * Asks an anchor which old versions it has, before this side requests any chunk. This side then
+ * skips those versions (`repo/oldVersions.ts`), and requests all others.
+ *
+ *   anchor   KEEPS END        HELD…
+ *   device             HOLDS…       WANT…
+ *
+ * Version 0.9.0 can't answer. It sends no KEEPS before its END, so it gets no question.
+ */
+import { slicesOf } from '../../core/collections.js';
+import { WnError } from '../../core/errors.js';
+import type { ChunkOrList, WantedOldChunk } from '../../repo/blobs/api.js';
+import type { OldVersionStore } from '../../repo/upkeep/api.js';
+import { sendMessage, type SyncEffect } from './effects.js';
+import { encodeMessage, HOLDS_PER_PAGE, type MessageOf, type SyncMessage } from './frames.js';
+import type { IncomingStream } from './incoming.js';
+import type { StrongLogTransfer } from './strong.js';
+
+/** Limits the answers that wait for a peer that never reads. A device fetches what it can't ask about. */
+const QUESTIONS_MAX = 256;
+
+/** Puts chunks into HOLDS messages, and matches each HELD with its question. */
+export class HoldingsQuery<Chunk extends ChunkOrList = ChunkOrList> {
+  /** True if the peer has said that others may rely on it. */
+  isKeeper = false;
+  /** By hash: whether the peer has the chunk. */
+  readonly answers = new Map<string, boolean>();
+  private readonly open: (readonly Chunk[])[] = [];
+  private questionsLeft = QUESTIONS_MAX;
+
+  get isOpen(): boolean {
+    return this.open.length > 0;
+  }
+
+  ask(chunks: readonly Chunk[]): readonly Uint8Array[] {
+    const pages = slicesOf(chunks, HOLDS_PER_PAGE).slice(0, this.questionsLeft);
+    this.questionsLeft -= pages.length;
+    this.open.push(...pages);
+    return pages.map((page) => encodeMessage({ type: 'holds', chunks: page }));
+  }
+
+  /** Returns the chunks that the peer has. Ignores all messages but HELD. Throws `invalid`. */
+  take(message: SyncMessage | null): readonly Chunk[] {
+    if (message?.type !== 'held') return [];
+    const page = this.open.shift();
+    if (page?.length !== message.answers.length)
+      throw new WnError('invalid', 'a HELD that answers no question');
+    this.isKeeper = message.isKeeper;
+    for (const [at, { hash }] of page.entries()) this.answers.set(hash, message.answers[at]!);
+    return page.filter((_, at) => message.answers[at]);
+  }
+}
+
+export class KeeperQuestions {
+  /** True while the store records the skipped chunks. */
+  busy = false;
+  /** True if the peer has sent KEEPS before its END. */
+  isPeerAnswering = false;
+  private readonly query = new HoldingsQuery<WantedOldChunk>();
+  private readonly kept: WantedOldChunk[] = [];
+  private askedAtStage: number | null = null;
+  private answersLeft = QUESTIONS_MAX;
+
+  constructor(private readonly store: OldVersionStore | undefined) {}
+
+  /** While this is true, a WANT would ask for chunks that this side is about to skip. */
+  get isDeciding(): boolean {
+    return this.busy || this.query.isOpen;
+  }
+
+  /** Asks once all commits and entries are stored, and again if other sessions have brought more. */
+  ask(incoming: IncomingStream, strong: StrongLogTransfer): readonly Uint8Array[] {
+    const { store, query } = this;
+    const { end } = incoming;
+    if (store === undefined || !this.isPeerAnswering || this.isDeciding) return [];
+    if (end === null || incoming.done || !incoming.quiet || strong.expectsRecords) return [];
+    // The peer expects no DONE then, and may have left.
+    if (incoming.satisfied && end.commits === 0 && !strong.isPeerWaiting) return [];
+    if (this.askedAtStage === store.stage) return [];
+    this.askedAtStage = store.stage;
+    return query.ask(store.skippable().filter(({ hash }) => !query.answers.has(hash)));
+  }
+
+  /** Throws `invalid` for a violation of the protocol. */
+  take(message: MessageOf<'held'>): readonly SyncEffect[] {
+    const held = this.query.take(message);
+    if (message.isKeeper) this.kept.push(...held);
+    if (this.query.isOpen || this.kept.length === 0) return [];
+    this.busy = true;
+    return [{ do: 'skip', chunks: this.kept.splice(0) }];
+  }
+
+  answer(chunks: readonly ChunkOrList[]): readonly SyncEffect[] {
+    if (--this.answersLeft < 0) throw new WnError('invalid', 'too many HOLDS');
+    const { store } = this;
+    const answers = chunks.map((chunk) => store?.holds(chunk) === true);
+    return [sendMessage({ type: 'held', isKeeper: store?.isKeeper === true, answers })];
+  }
+}
