@@ -20,7 +20,7 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
   static override readonly summary = 'Compress the copy, and free space';
   static override readonly purpose = 'care';
   static override readonly description =
-    'Compresses the logs and the index now; wn also does that by itself from time to time. ' +
+    'Compresses the logs, the index and large files now; wn compresses new data by itself. ' +
     'It deletes what failed or killed commands have left, and the edits that wn restore --saved ' +
     'has kept for 7 days. Edits that a pull has merged into go sooner if they exceed 256 MiB ' +
     'together. The history stays complete.\n\n' +

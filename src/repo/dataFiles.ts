@@ -208,7 +208,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     {
       'purges/ strong/erased': 'the orders of purges, and their progress',
       format:
-        '`wn repository 1` and a line feed. With `receive.tag`, a second line says `follows a tag`',
+        '`wn repository 1` and a line feed. The line `packs chunks` follows once [a chunk is compressed](chunks.md). With `receive.tag`, the last line says `follows a tag`',
       place:
         'JSON: the `epoch` that this copy writes, the place `mark`, and `seated` once it has taken the founder’s seat; `left` and `clone` once it has noticed a clone',
     },

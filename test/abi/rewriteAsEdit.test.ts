@@ -3,11 +3,11 @@
  * the copy `lap` has the export of day 1. The storage also has that of day 2, from another copy.
  */
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { inflateSync } from 'node:zlib';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { discard, scratch, type Device } from '../support/device.js';
 import { InProcessDevice } from '../support/inProcessDevice.js';
+import { unpackFiles } from './recordedFiles.js';
 
 const PATH = 'export.csv';
 
@@ -16,24 +16,12 @@ const exported = (day: number): string =>
 
 const read = ({ root }: Device): string => readFileSync(join(root, PATH), 'utf8');
 
-function unpack(top: string, home: string): void {
-  const recorded: Record<string, string> = JSON.parse(
-    readFileSync(join(import.meta.dirname, 'rewriteAsEdit.json'), 'utf8'),
-  );
-  for (const [name, packed] of Object.entries(recorded)) {
-    const isKey = name.startsWith('home/');
-    const path = isKey ? join(home, name.slice('home/'.length)) : join(top, name);
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    writeFileSync(path, inflateSync(Buffer.from(packed, 'base64')), { mode: isKey ? 0o600 : 0o644 });
-  }
-}
-
 describe('a rewrite that 0.8.0 has stored as an edit', () => {
   it('conflicts with one that is stored whole, and all copies show the chosen one', async () => {
     const top = scratch();
     try {
       const lap = new InProcessDevice(join(top, 'lap'), 'lap');
-      unpack(top, lap.home);
+      unpackFiles('rewriteAsEdit.json', top, lap.home);
       await lap.json(['remote', 'add', 'box', `file:${join(top, 'storage')}`]);
       const copy = lap.in(join(top, 'copy'));
       await lap.json(['clone', '.', copy.root]);
