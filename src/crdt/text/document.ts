@@ -32,10 +32,18 @@ export interface TextSnapshot {
 }
 
 /** Reads a checkpoint, and all ops that it doesn't include, in causal order. */
-export type CheckpointReader = () => {
-  readonly checkpoint: TextCheckpoint;
+export type CheckpointReader = () => MergeStart & { readonly checkpoint: TextCheckpoint };
+
+/** Without a checkpoint, `laterOps` is the whole history. */
+interface MergeStart {
+  readonly checkpoint?: TextCheckpoint;
   readonly laterOps: Iterable<TextOp>;
-};
+}
+
+/** Merging fewer runs takes less time than replaying them for a shortcut. */
+const SHORTCUT_RUNS_MIN = 4_096;
+/** The first shortcut leaves this many linear ops to the merge, and each further one that many times more. */
+const SHORTCUT_AGE_FACTOR = 3;
 
 export interface TextDocumentOptions {
   /** Allows opening without reading the history. Requires `history`. */
@@ -239,8 +247,7 @@ export class TextDocument {
   }
 
   #isNext(op: TextOp): boolean {
-    const isPlain = !ConcurrentText.needsWalker(op) && !ConcurrentText.needsPast(op);
-    return this.#isLinear && isPlain && sameHeads(op.base, this.#heads);
+    return this.#isLinear && follows(op, this.#heads);
   }
 
   #append(op: TextOp): AddOpResult {
@@ -264,12 +271,12 @@ export class TextDocument {
 
   /** Runs `work` on the merged text. Tries older checkpoints until one reaches back far enough. */
   #merging<T>(work: (text: ConcurrentText) => T): T {
-    let untried: CheckpointReader[] | undefined;
+    let untried: Iterator<MergeStart, undefined> | undefined;
     for (;;) {
       try {
         if (this.#merged === undefined) {
-          untried ??= [...(this.#options.checkpoints?.() ?? [])];
-          this.#merged = this.#load(untried.shift());
+          untried ??= this.#starts();
+          this.#merged = this.#load(untried.next().value);
         }
         return work(this.#merged);
       } catch (error) {
@@ -279,16 +286,62 @@ export class TextDocument {
     }
   }
 
+  /** Newest first. */
+  *#starts(): Generator<MergeStart, undefined> {
+    const { checkpoints, history } = this.#options;
+    if (checkpoints === undefined) return;
+    for (const read of [...checkpoints(), (): MergeStart => ({ laterOps: history!() })]) {
+      const start: MergeStart = read();
+      const laterOps = [...start.laterOps];
+      yield* this.#shortcuts(start.checkpoint, laterOps);
+      yield { ...start, laterOps };
+    }
+  }
+
+  /**
+   * Checkpoints that aren't stored, within the linear ops at the start of `ops`. Newest first. A large
+   * text has few stored checkpoints, and replaying its ops is many times faster than merging them.
+   */
+  *#shortcuts(from: TextCheckpoint | undefined, ops: readonly TextOp[]): Iterable<MergeStart> {
+    const snapshot = from === undefined ? { text: '', heads: [] } : linearSnapshot(from);
+    if (snapshot === null) return;
+    const fork = ops.findIndex(
+      (op, at) => !follows(op, at === 0 ? snapshot.heads : [ops[at - 1]!]),
+    );
+    const linearOps = fork < 0 ? ops.length : fork;
+    for (let age = SHORTCUT_AGE_FACTOR; age < linearOps; age *= SHORTCUT_AGE_FACTOR) {
+      const skipped = ops.slice(0, linearOps - age);
+      if (skipped.reduce((sum, { runs }) => sum + runs.length, 0) < SHORTCUT_RUNS_MIN) return;
+      const linear = new TextDocument({ ...this.#options, snapshot });
+      for (const op of skipped) linear.#append(op);
+      yield { checkpoint: linear.checkpoint(), laterOps: ops.slice(skipped.length) };
+    }
+  }
+
   /** Without a checkpoint, loads the whole history. */
-  #load(read: CheckpointReader | undefined): ConcurrentText {
+  #load(start: MergeStart | undefined): ConcurrentText {
     const { history, diamondTypes, name = '' } = this.#options;
-    const stored = read?.();
-    const merged = new ConcurrentText(name, stored ?? { diamondTypes });
-    for (const op of stored?.laterOps ?? history?.() ?? this.#kept) merged.add(op);
+    const checkpoint = start?.checkpoint;
+    const merged = new ConcurrentText(name, checkpoint ? { checkpoint } : { diamondTypes });
+    for (const op of start?.laterOps ?? history?.() ?? this.#kept) merged.add(op);
     if (this.#isLinear && !merged.hasDead) merged.cacheText(this.#heads, this.text());
     this.#isLinear = false;
     this.#text = undefined;
     this.#buffer = undefined;
     return merged;
   }
+}
+
+/** Whether an op needs no merge in a text with these heads. */
+function follows(op: TextOp, heads: readonly TextOpId[]): boolean {
+  const isPlain = !ConcurrentText.needsWalker(op) && !ConcurrentText.needsPast(op);
+  return isPlain && sameHeads(op.base, heads);
+}
+
+/** Null unless a `linearCheckpoint` would hold all that this checkpoint holds. */
+function linearSnapshot(checkpoint: TextCheckpoint): TextSnapshot | null {
+  const { ops, hasUnits, hasTombstones } = checkpoint;
+  const isPlain = !hasUnits && !hasTombstones && ops.every(({ clashes }) => clashes.length === 0);
+  const text = isPlain ? textOfLinearCheckpoint(checkpoint) : null;
+  return text === null ? null : { text, heads: [ops.at(-1)!.name] };
 }

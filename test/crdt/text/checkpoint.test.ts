@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { MERGE_RULES } from '../../../src/core/model/op.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
+import { ConcurrentText } from '../../../src/crdt/text/merged.js';
 import { Seeded } from '../../sim/random.js';
 import { Device, NAME } from './storedDocument.js';
 
@@ -83,6 +84,46 @@ describe('checkpoints of a text', function () {
     assert.ok(document.checkpoint().ops.length < 8);
     assertAsWithoutCheckpoints(desk, new Seeded(1));
   });
+
+  for (const [stored, everyOps] of [
+    ['no checkpoint', 1_000],
+    ['an old checkpoint', 30],
+  ] as const) {
+    it(`merge only the last of many large linear edits after ${stored}`, () => {
+      const desk = new Device('a', everyOps);
+      desk.save('Line.\n'.repeat(400), 0);
+      for (let seq = 1; seq < 59; seq += 1) {
+        const runs = Array.from({ length: 300 }, (_, at) => [at * (6 + seq), 'x'] as const);
+        desk.add({
+          ...desk.ops[0]!,
+          seq,
+          time: BigInt(2 * seq),
+          base: desk.document.heads(),
+          runs,
+        });
+      }
+      for (const late of [1, 7, 50]) {
+        const [lap, both] = [new Device('b', 1_000), new Device('c', everyOps)];
+        lap.take(desk.ops.slice(0, -late));
+        lap.save(`Late.${lap.document.text()}`, 100);
+        both.take(desk.ops);
+        both.reopen();
+        const { add } = ConcurrentText.prototype;
+        let merged = 0;
+        ConcurrentText.prototype.add = function (op) {
+          return ((merged += 1), add.call(this, op));
+        };
+        try {
+          both.document.add(lap.ops.at(-1)!);
+        } finally {
+          ConcurrentText.prototype.add = add;
+        }
+        both.ops.push(lap.ops.at(-1)!);
+        assert.equal(merged < 20, late < 20, `${merged} ops merged for one that is ${late} late`);
+        assertAsWithoutCheckpoints(both, new Seeded(late));
+      }
+    });
+  }
 
   for (const [how, lateSaves] of [
     ['take turns', 0],
