@@ -167,6 +167,8 @@ export interface KeyValue {
   noteDamage?(): void;
   /** How often the writes of this process have moved the map to a new file, to drop outdated bytes. */
   readonly compactions?: number;
+  /** True if the map has so many outdated bytes that a compaction pays. */
+  readonly isBloated?: boolean;
   /** Reads the whole map. Throws `damage`. */
   verify?(): void;
   close(): Promise<void>;

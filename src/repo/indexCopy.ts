@@ -13,7 +13,7 @@ import { orNull, WnError } from '../core/errors.js';
 import type { Storage } from '../core/ports.js';
 import { readConfig, type Config } from './config/configFiles.js';
 import { PurgeOrders } from './history/purgeOrders.js';
-import { holdsText, INDEX_VERSION, key } from './index/tables.js';
+import { INDEX_VERSION, key, type TableName } from './index/tables.js';
 import type { ReplicaState, ReplicaStatePorts } from './replicaState.js';
 
 const LABEL_PATH = 'index/copy';
@@ -22,6 +22,21 @@ const LABEL = record('label', {
   receipt: bytes('receipt'),
   basis: text('basis'),
 });
+
+const numberOf = (table: TableName): number => parseInt(key.table(table), 16);
+const NODE_TABLE = numberOf('node');
+const TEXT_TABLES = (
+  ['text', 'strongText', 'formerText', 'checkpoint', 'checkpointText', 'earlierText'] as const
+).map(numberOf);
+
+/**
+ * Only these rows are worth compressing. The others are mostly ids, and are read far more often.
+ * A long record of a worknode usually holds a small file's whole content.
+ */
+function holdsText(storedKey: Uint8Array, isLong: boolean): boolean {
+  const table = storedKey[0]!;
+  return TEXT_TABLES.includes(table) || (isLong && table === NODE_TABLE);
+}
 
 /** Needs the writer lock. The old copy stays if the disk refuses a new one. */
 export async function saveIndexCopy({

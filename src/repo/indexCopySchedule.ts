@@ -1,8 +1,9 @@
 /**
- * Decides when a new synced copy of the index (`indexCopy.ts`) pays. Making it compresses the index's
- * texts, and the logs are sealed at the same time. So small commands never wait for compression.
+ * Decides when a new synced copy of the index (`indexCopy.ts`) pays. Making it drops the index's
+ * outdated bytes and shrinks its texts, and the logs are sealed at the same time. So most small
+ * commands don't wait for compression.
  */
-import { rethrowIfBug } from '../core/errors.js';
+import { orNull, rethrowIfBug } from '../core/errors.js';
 import { encodeSeq } from './index/records.js';
 import { key } from './index/tables.js';
 import { saveIndexCopy } from './indexCopy.js';
@@ -15,6 +16,8 @@ const BYTES_PER_COMMIT = 1_024;
 const FILES_PER_SAVE_MAX = 16;
 /** A large index takes longer to copy, so it may lack this share of all work. */
 const UNCOPIED_SHARE = 1 / 200;
+/** In a new process, a copy takes half as long as a small commit. So many commits share that cost. */
+const BLOATED_WORK_MIN = 16;
 /** A busy process copies the index at most this often, and once more when it ends. */
 const PAUSE_MS = 30_000;
 /** A process that has folded this many bytes of ops compresses them, even if the copy is recent. */
@@ -75,6 +78,11 @@ export class IndexCopySchedule {
     return this.isDue && this.replica.ports.clock.monotonicMs() - this.lastMs >= PAUSE_MS;
   }
 
+  /** Between two transactions, an old file that only the copy keeps on disk can't wait for the pause. */
+  get isDueBetweenWrites(): boolean {
+    return this.isDueAfterPause || this.keepsOldFile;
+  }
+
   get hasLargeChange(): boolean {
     if (this.foldedBytes < LARGE_CHANGE_BYTES || !this.replica.ports.indexFiles) return false;
     return this.foldedBytes >= this.writtenWork * UNCOPIED_SHARE * BYTES_PER_COMMIT;
@@ -97,6 +105,7 @@ export class IndexCopySchedule {
     const { replica, work } = this;
     this.lastMs = replica.ports.clock.monotonicMs();
     this.foldedBytes = 0;
+    orNull(() => replica.fold.documents.stored.patchAll());
     await saveIndexCopy(replica)
       .then(() => replica.tables.mark(key.meta('copiedWork'), encodeSeq(work)))
       .catch(rethrowIfBug);
@@ -107,7 +116,10 @@ export class IndexCopySchedule {
     const { ports, tables } = this.replica;
     await withWriterLock(ports, 0, async () => {
       tables.renew();
-      if (!tables.isWiped) await this.saveIfDue();
+      if (tables.isWiped) return;
+      // The texts to patch may be in logs that another process has added.
+      this.replica.refresh();
+      await this.saveIfDue();
     }).catch(rethrowIfBug);
   }
 
@@ -117,14 +129,19 @@ export class IndexCopySchedule {
   }
 
   private isTooOld(): boolean {
-    const { ports } = this.replica;
+    const { ports, tables } = this.replica;
     if (ports.indexFiles === undefined) return false;
+    if (this.hasLargeChange || this.keepsOldFile) return true;
     const [work, copied] = [this.work, this.read('copiedWork')];
-    if (this.hasLargeChange || (copied > 0 && this.hasCompacted)) return true;
+    if (work - copied >= BLOATED_WORK_MIN && tables.isBloated) return true;
     return work - copied >= Math.max(ports.indexFiles.commitsPerCopy, work * UNCOPIED_SHARE);
   }
 
   /** The copy shares the index's file. After a compaction, only the copy keeps the old file on disk. */
+  private get keepsOldFile(): boolean {
+    return this.hasCompacted && this.read('copiedWork') > 0;
+  }
+
   private get hasCompacted(): boolean {
     return this.replica.tables.compactions !== this.compactions;
   }

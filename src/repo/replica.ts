@@ -195,7 +195,7 @@ export class Replica extends ReplicaState {
     const isFirst = await this.hold(timeoutMs, folds);
     try {
       const result = await work();
-      if (isFirst && this.indexCopy.isDueAfterPause) await this.indexCopy.saveIfDue();
+      if (isFirst && this.indexCopy.isDueBetweenWrites) await this.indexCopy.saveIfDue();
       return result;
     } catch (error) {
       if (isFirst) this.abandon();

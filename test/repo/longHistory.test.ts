@@ -1,5 +1,6 @@
 /** A file with a long history: its edits read few commits, and checkpoints change no text. */
 import assert from 'node:assert/strict';
+import { WnError } from '../../src/core/errors.js';
 import { ATTRIBUTE } from '../../src/core/model/op.js';
 import { TextDocument } from '../../src/crdt/text/document.js';
 import { encodeNode } from '../../src/repo/fold/node.js';
@@ -106,6 +107,53 @@ describe('a file with a long history', function () {
       assertAsWholeHistory(ann);
     }
     assert.ok(Math.max(...counts) <= 8, `commits read: ${counts.join(', ')}`);
+  });
+
+  it('keeps no whole copy of an imported text in the index, and none is wrong', async () => {
+    const world = await begin(2_000);
+    const [ann, ben] = [world.device(0), world.device(1)];
+    await editTogether(world, 6);
+    for (let at = 0; at < 30; at += 1) await save(ann, 60 * at);
+    await pass(ann, ben);
+    await ben.reindex();
+    for (const device of [ann, ben]) {
+      await device.replica.transact(() => device.replica.indexCopy.save());
+      await device.reopen();
+      assertAsWholeHistory(device);
+      for (const table of ['text', 'checkpointText'] as const) {
+        const sizes = Array.from(
+          device.replica.tables.prefix(key.table(table)),
+          (row) => row[1].length,
+        );
+        assert.ok(sizes.length > 0 && Math.max(...sizes) < 2_000, `${table}: ${sizes.join()}`);
+      }
+    }
+    ann.files.save(PATH, Buffer.from('All new.\n'.repeat(2_000)));
+    await ann.work.commit({ message: null });
+    await ann.replica.transact(() => ann.replica.indexCopy.save());
+    await ann.reopen();
+    assertAsWholeHistory(ann);
+  });
+
+  it('keeps its text, and no unwritten patch, if the disk refuses the patch', async () => {
+    const ann = (await begin(2_000)).device(0);
+    await save(ann, 7);
+    const { replica } = ann;
+    replica.tables.flush = () => {
+      throw new WnError('disk_full', 'full');
+    };
+    await replica.transact(() => replica.indexCopy.save());
+    assert.equal(replica.tables.dirty, false);
+    await ann.reopen();
+    assertAsWholeHistory(ann);
+    assert.equal(ann.replica.view.text(nodeAt(ann.replica, PATH)), textOf(ann));
+  });
+
+  it('keeps few checkpoints of a large text without merges', async () => {
+    const world = await begin(30_000);
+    const ann = world.device(0);
+    for (let at = 0; at < 40; at += 1) await save(ann, at);
+    assert.equal(ann.replica.fold.documents.checkpointsOf(nodeAt(ann.replica, PATH)).length, 1);
   });
 
   it('reads few commits for an undo, and finds the same bases as the whole history', async () => {

@@ -11,7 +11,7 @@ const POINTS = 4 * 12_000;
 const LICENCE = 'No warranty.\n'.repeat(100);
 
 /** The runs of each op, the text that they make, and whether the index should only point to it. */
-const FILES: readonly (readonly [readonly TextRun[], string, boolean])[] = [
+const FILES: readonly (readonly [readonly TextRun[], string, boolean | 'patch'])[] = [
   [[[0, 'Short.']], 'Short.', false],
   [[[0, `${LICENCE}One.`]], `${LICENCE}One.`, true],
   [[[0, `${LICENCE}Two.`]], `${LICENCE}Two.`, true],
@@ -30,7 +30,7 @@ const FILES: readonly (readonly [readonly TextRun[], string, boolean])[] = [
       [POINTS - 1, '!'],
     ],
     `${LONG.slice(0, -1)}!\n`,
-    false,
+    'patch',
   ],
   [
     [
@@ -38,7 +38,7 @@ const FILES: readonly (readonly [readonly TextRun[], string, boolean])[] = [
       [POINTS + 1, 'Beyond the end.'],
     ],
     LONG,
-    false,
+    'patch',
   ],
   [
     [
@@ -52,12 +52,13 @@ const FILES: readonly (readonly [readonly TextRun[], string, boolean])[] = [
   [[[0, `${LICENCE}Four.`]], `${LICENCE}Four.`, false],
 ];
 
-function checkTexts({ view, tables }: Replica): void {
+/** A text becomes a patch with the next copy of the index. */
+function checkTexts({ view, tables }: Replica, isCopied = false): void {
   for (const [at, [, text, isInLog]] of FILES.entries()) {
     const { node } = view.entry(`${at}.txt`)!;
     assert.equal(view.text(node), text, `text ${at}`);
     const row = tables.get(key.text(node, view.record(node).document!.origin))!;
-    assert.equal(row.length < text.length, isInLog, `row ${at}`);
+    assert.equal(row.length < text.length, isInLog === 'patch' ? isCopied : isInLog, `row ${at}`);
   }
 }
 
@@ -82,6 +83,6 @@ describe('texts that stay in the log', () => {
     for (const device of [ann, bea]) checkTexts(device.replica);
     await bea.reindex();
     bea.replica.store.payload = () => assert.fail('a text must be read without its whole commit');
-    checkTexts(bea.replica);
+    checkTexts(bea.replica, true);
   });
 });

@@ -22,8 +22,11 @@ import type { TreeHeader } from './treeHeader.js';
 
 /** Folding this many commits after a reboot takes about as long as starting a command twice. */
 export const COMMITS_PER_INDEX_COPY = 500;
-/** A file is compacted once its outdated bytes exceed the others by this many. */
+/** A write compacts the file once its outdated bytes exceed the others by this many. */
 const SPARE_BYTES = 1024 * 1024;
+/** A process that has time compacts earlier: once the outdated bytes exceed both of these. */
+const BLOAT_BYTES = 512 * 1024;
+const BLOAT_SHARE = 1 / 4;
 /**
  * A file up to this size is checked whole when it is opened, which takes about a millisecond. Its
  * damage is then found before a command has begun its work.
@@ -196,6 +199,11 @@ class SharedMap implements KeyValue {
 
   renew(): void {
     this.#snapshot = null;
+  }
+
+  get isBloated(): boolean {
+    const { end, liveBytes } = this.#header();
+    return end - liveBytes > Math.max(BLOAT_BYTES, BLOAT_SHARE * liveBytes);
   }
 
   isDamaged(): boolean {
