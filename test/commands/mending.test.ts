@@ -63,7 +63,8 @@ describe('a damaged copy whose remote is no folder here', function () {
     assert.equal(exit, 16);
     const [, ...advised] = /wn fsck( --\w+)+/.exec(result.problems[0].remedy)![0].split(' ');
     const { ok, mended } = await lap.ok(...advised);
-    assert.deepEqual([ok, mended.length], [true, 1]);
+    assert.deepEqual([ok, mended.length], [true, 2]);
+    assert.match(result.problems[1].what, /^photo.bin can’t be read in the version of /);
     assert.equal((await lap.ok('fsck', '--full')).ok, true);
   });
 

@@ -216,6 +216,7 @@ describe('versions of a file', function () {
       await ann.replica.flush(null);
     });
     assert.equal((await fsck(ann.replica, { full: true })).ok, false);
+    assert.equal(blobs.read(hash!), null);
     await examineDamage(ann.replica, ann.work.dir);
     await ann.reopen();
     assert.notEqual(ann.replica.blobs.read(hash!), null);

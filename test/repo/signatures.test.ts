@@ -137,8 +137,9 @@ describe('a chunk that doesn’t match its hash', () => {
     const { victim, replica } = await setUp();
     const [bytes, other] = [Buffer.from('content'), Buffer.from('altered')];
     const hash = hashHex('wn/blob/1', bytes);
-    assert.deepEqual((await replica.blobs.write([{ hash, bytes: other }])).hashes, []);
-    await replica.blobs.write([{ hash, bytes }]);
+    assert.equal(await replica.takeBlobs([{ hash, bytes: other }]), 1);
+    assert.equal(replica.blobs.holds(hash), false);
+    await replica.takeBlobs([{ hash, bytes }]);
     assert.equal(Buffer.from(replica.blobs.read(hash)!).toString(), 'content');
     const [file = ''] = await victim.ports.storage.list('blobs');
     await victim.ports.storage.replace(file, other);

@@ -99,8 +99,11 @@ export const SIGNATURES: ChecksByTest = {
     ['repo/badSignatures.ts', 'verifyCommit(signed)'],
     ['repo/badSignatures.ts', '!replica.tables.has(UNPROVEN)'],
     ['repo/rights/authority.ts', 'isSignedByIssuer(carried)'],
-    ['repo/blobs/blobs.ts', /(?<=bytes !== null && )hashHex.* === hash/],
-    ['repo/blobs/blobs.ts', /(?<=bytes }\) => )hashHex.* === hash/],
+    ['repo/blobs/chunkStore.ts', /(?<=form !== null : )hashHex.* === hash/],
+    ['repo/blobs/transfer.ts', /hashHex.* !== hash/, 'false'],
+  ],
+  'repo/chains: true checksum': [
+    ['repo/blobs/chunkStore.ts', /(?<=bytes !== null && )hashHex.* === hash/],
   ],
   'tree/largeFiles: without a new time': [['tree/scan/readContent.ts', /hashHex.* === chunk.hash/]],
   'tree/largeFiles: during the reading': [
@@ -110,7 +113,7 @@ export const SIGNATURES: ChecksByTest = {
   'repo/healing: but the lost one': [
     ['repo/upkeep/healSegments.ts', 'commit.id !== record?.id', 'false'],
   ],
-  'repo/packs': [['repo/upkeep/healChunks.ts', "hashHex('wn/blob/1', bytes) === hash"]],
+  'repo/packs': [['repo/upkeep/healChunks.ts', "hashHex('wn/blob/1', plain) === hash"]],
   'repo/startingPoint': [
     ['repo/startingPoint/pieces.ts', 'verify(statement.signer, signedHash(statement), signature)'],
     ['repo/startingPoint/pieces.ts', 'statement.hash === hashOfPieces(pieces)'],

@@ -15,6 +15,8 @@ import { inMemoryChannelPair, syncStores } from '../../src/sync/inProcess.js';
 import { exchange, linked, seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
+import { nodeDeflate } from '../../src/node/deflate.js';
+import { decompressFrame } from '../../src/sync/compressedFrames.js';
 
 function pair(): readonly [MemoryStore, MemoryStore] {
   const [a, b] = workspaceOf(['a', 'b']);
@@ -147,6 +149,36 @@ describe('a session with much to send', () => {
     await Promise.all([run(a, near, clock, { mode: 'push' }), run(b, link.far, clock)]);
     const [first = Infinity] = readBefore;
     assert.ok(first < 5, `${first} of ${read} runs were read before the first left`);
+  });
+});
+
+describe('commits on the wire', () => {
+  it('are compressed from protocol 10 on, also those that leave before the answer', async () => {
+    for (const [versions, isSmall] of [
+      [[9], false],
+      [[9, 10], true],
+    ] as const) {
+      const [a, b] = pair();
+      a.deflate = b.deflate = nodeDeflate;
+      for (const size of [900_000, 60_000]) {
+        a.commit(new Uint8Array(size));
+        const [link, clock] = [linked(), new TestClock()];
+        const [near] = await Promise.all([
+          run(a, link.near, clock, { mode: 'push' }),
+          run(b, link.far, clock, { mode: 'answer', versions }),
+        ]);
+        assert.equal(near.bytes < size / 10, isSmall, `${near.bytes} bytes for ${size}`);
+        assert.deepEqual(b.contents(), a.contents());
+      }
+    }
+  });
+
+  it('are refused if they grow beyond a frame, or hold another message', () => {
+    const large = encodeMessage({ type: 'part', last: true, bytes: new Uint8Array(300_000) });
+    for (const inner of [large, encodeMessage({ type: 'ask' })]) {
+      const frame = encodeMessage({ type: 'compressed', bytes: nodeDeflate.brotli(inner) });
+      assert.throws(() => decompressFrame(nodeDeflate, frame), /without commits/);
+    }
   });
 });
 

@@ -329,7 +329,7 @@ describe('sync frames', () => {
   });
 
   it('of an unknown type are refused below 128 and ignored from there on', () => {
-    refused(encodeCanonical([13, 'x']), /unknown type 13/);
+    refused(encodeCanonical([15, 'x']), /unknown type 15/);
     refused(encodeCanonical([FIRST_IGNORABLE_TYPE - 1]), /unknown type 127/);
     const unknown = Math.max(...Object.values(NUMBER)) + 1;
     assert.ok(unknown > FIRST_IGNORABLE_TYPE);

@@ -62,7 +62,8 @@ interface Log {
 
 /** Members are admitted if the founder has signed their device id. */
 export class MemoryStore implements SyncStore, BundleSource {
-  readonly deflate = nodeDeflate;
+  /** Shrinks no frame, so that tests can read and count them. */
+  deflate = { ...nodeDeflate, brotli: (bytes: Uint8Array) => bytes };
   readonly device: DeviceId;
   readonly held = new Map<CommitId, Held>();
   readonly chunks = new Map<string, Uint8Array>();

@@ -10,7 +10,7 @@ import { DELTAS_MAX } from './chains.js';
 import type { ChunkStore } from './chunkStore.js';
 import { applyDelta, BASES_MAX, makeDelta, type Delta } from './delta.js';
 import { looksRandom } from './forms.js';
-import { Landmarks } from './landmarks.js';
+import { MovedContentFinder } from './movedContent.js';
 
 /** After so many failures in a row, only one in `RETRY_EVERY` chunks of a film is tried. */
 const FAILURES_MAX = 4;
@@ -36,9 +36,9 @@ interface DeltaOnBases extends Delta {
 export class VersionEncoder {
   private readonly earlier: readonly EarlierChunk[];
   private readonly byHash: ReadonlyMap<string, EarlierChunk>;
-  /** The earlier chunks that this version hasn't repeated so far, and that have no landmarks yet. */
+  /** The earlier chunks that this version hasn't repeated so far, and that `moved` doesn't know yet. */
   private readonly unsearched: Map<string, EarlierChunk>;
-  private readonly landmarks = new Landmarks();
+  private readonly moved = new MovedContentFinder();
   private readonly mayStoreForms: boolean;
   /** A place in the previous version, less the same place in this one. */
   private shift = 0;
@@ -118,9 +118,9 @@ export class VersionEncoder {
       if (left-- === 0) break;
       this.unsearched.delete(hash);
       const base = this.store.readBase(hash);
-      if (base !== null) this.landmarks.add(base, start);
+      if (base !== null) this.moved.add(base, start);
     }
-    return this.landmarks.placeOf(bytes);
+    return this.moved.placeOf(bytes);
   }
 
   private chunksAround(start: number, length: number): readonly string[] {

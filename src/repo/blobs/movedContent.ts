@@ -9,7 +9,7 @@ const SEARCHED_BYTES = 8 * SPACING_BYTES;
 const LANDMARKS_MAX = 256 * 1024;
 const AMBIGUOUS = -1;
 
-export class Landmarks {
+export class MovedContentFinder {
   private readonly placesByHash = new Map<number, number>();
 
   /** `start` is the place of these bytes in the previous version. */
