@@ -4,6 +4,7 @@ import { orNull } from '../../core/errors.js';
 import { hlcMs, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
 import { STRONG_LOG_ID } from '../../repo/fold/api.js';
+import { commitOfStamp } from '../../repo/history/api.js';
 import type { Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
@@ -21,11 +22,14 @@ export function fileDates(
 ): ReadonlyMap<string, number> {
   const [own, dates] = [new Map<string, number>(), new Map<string, number>()];
   const newestMs = replica.ports.clock.wallMs() - MARGIN_MS;
-  const missedMs = firstEditsMissed(replica, listing);
+  const changeDates = datesOfChanges(replica, listing, newestMs);
+  const firstMissed = firstEditsMissed(replica, listing);
   for (const [path, { type, changedAt, write }] of listing) {
     if (changedAt === null || type === 'symlink') continue;
     // A build that has arrived after an edit, but has never seen it, mustn't pass for current.
-    const ms = Math.min(msOf(changedAt), newestMs, write ? missedMs(write.job) - 1 : Infinity);
+    const missed = write && firstMissed(write.job);
+    const limitMs = missed === null ? Infinity : changeDates.get(missed)! - MARGIN_MS / 2;
+    const ms = Math.min(changeDates.get(changedAt)!, limitMs);
     if (outputs.length > 0 && matchesPathFilter(path, outputs)) own.set(path, ms);
     else if (type === 'file') dates.set(path, ms);
   }
@@ -36,24 +40,43 @@ export function fileDates(
   return dates;
 }
 
-function msOf(at: Stamp): number {
-  return hlcMs(stampTime(at));
+/**
+ * The changes of one commit share a date. Each commit is at least `MARGIN_MS` older than the next, and
+ * is dated back where needed, because `make` takes a target with its source's date for current.
+ */
+function datesOfChanges(
+  { history }: Replica,
+  listing: StateListing,
+  newestMs: number,
+): ReadonlyMap<Stamp, number> {
+  const stamps = [...listing.values()].flatMap(({ changedAt }) => changedAt ?? []);
+  const dates = new Map<Stamp, number>();
+  let commit = { log: '', firstTime: 0n, ms: newestMs + MARGIN_MS };
+  for (const at of stamps.sort().reverse()) {
+    const [log, time] = [stampLog(at), stampTime(at)];
+    if (log !== commit.log || time < commit.firstTime) {
+      const ref = commitOfStamp(history, at);
+      const firstTime = ref === null ? time : history.record(ref)!.hlc;
+      commit = { log, firstTime, ms: Math.min(hlcMs(time), commit.ms - MARGIN_MS) };
+    }
+    dates.set(at, commit.ms);
+  }
+  return dates;
 }
 
-/** For a builder, the time of the oldest version by a person that the folder has, and its state lacked. */
-function firstEditsMissed(replica: Replica, listing: StateListing): (job: string) => number {
+/** For a builder, the oldest version by a person that the folder has, and its state lacked. */
+function firstEditsMissed(replica: Replica, listing: StateListing): (job: string) => Stamp | null {
   const builds = new BuildHistory(replica);
   let edits: readonly Stamp[] | undefined;
   return memoize(Infinity, (id: string) => {
     const builder = builds.jobOf({ job: id });
     const state = builder?.job.at ? orNull(() => stateOfJob(replica, builder)) : null;
-    if (state === null) return Infinity;
+    if (state === null) return null;
     edits ??= [...listing.values()]
       .flatMap(({ type, changedAt, write }) => (type === 'file' && !write && changedAt) || [])
       .sort();
     const lastTimeIn = memoize(Infinity, (log: LogId) => lastTime(replica, state, log));
-    const missed = edits.find((at) => stampTime(at) > lastTimeIn(stampLog(at)));
-    return missed === undefined ? Infinity : msOf(missed);
+    return edits.find((at) => stampTime(at) > lastTimeIn(stampLog(at))) ?? null;
   });
 }
 
