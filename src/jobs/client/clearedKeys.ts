@@ -11,7 +11,13 @@ import { register } from '../../crdt/register.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
 import type { Replica } from '../../repo/replica.js';
 import { JOB_STATES, JOBS_FOLDER, type JobState } from '../model/job.js';
-import { entryAuthorHadExecuteRight, findJob, readJobField, type LoadedJob } from './load.js';
+import {
+  entryAuthorHadExecuteRight,
+  findJob,
+  jobOfNode,
+  readJobField,
+  type LoadedJob,
+} from './load.js';
 
 const NOTE_PATH = [ATTRIBUTE.name, 'cleared'];
 
@@ -49,6 +55,17 @@ export function findClearedKey(replica: Replica, key: string): ClearedKey | null
     return { state, attempt: Number(attempt), exit };
   }
   return null;
+}
+
+/** The last job that had this key, as the history has it. Null after its purge. */
+export function clearedJobOf(replica: Replica, key: string): LoadedJob | null {
+  const { view, index } = replica;
+  const createdIndex = (node: NodeId): number => view.record(node).strong?.created?.index ?? 0;
+  const [last] = (view.entry(JOBS_FOLDER)?.united ?? [])
+    .flatMap((folder) => [...index.nodesEverNamed(folder, `${key}.md`)])
+    .filter((node) => createdIndex(node) > 0)
+    .sort((a, b) => createdIndex(b) - createdIndex(a));
+  return last === undefined ? null : jobOfNode(replica, last);
 }
 
 /** A member without `execute` can cancel a job, but must not make it count as succeeded. */

@@ -32,7 +32,7 @@ import {
   type PackedProgram,
 } from './program.js';
 import { hasOutputs, predecessorsOf } from './predecessors.js';
-import { findClearedKey } from './clearedKeys.js';
+import { clearedJobOf, findClearedKey } from './clearedKeys.js';
 import { findJobOrThrow, programWord } from './findByName.js';
 import { findJob, jobPath } from './load.js';
 import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
@@ -114,6 +114,7 @@ export function checkScriptPath(path: string): void {
 }
 
 export interface JobSubmitFlags {
+  readonly key?: string | undefined;
   readonly env?: readonly string[] | undefined;
   readonly queue?: string | undefined;
   readonly priority?: number | undefined;
@@ -149,6 +150,7 @@ export function commandJobSpec(
 ): JobSpecValue {
   const settings = givenSettings(replica, flags);
   if (at === null) return new Map<string, Value>([['command', command], ...settings]);
+  refuseClearedBuilds(replica, flags);
   // 0.7.0 ignores unknown keys. With `command`, its workers would run the job in their own folder.
   // In the same way, those of 0.8.0 would run `exec` without the outputs of the jobs before it.
   const after = dependenciesOf(replica, flags);
@@ -160,6 +162,21 @@ export function commandJobSpec(
     ...settings,
     ['state', at.state],
   ]);
+}
+
+/** A job doesn't wait for a cleared key, so it would run on other sources, and without that build. */
+function refuseClearedBuilds(replica: Replica, { key, after = [] }: JobSubmitFlags): void {
+  // A key that was used creates no job.
+  if (key !== undefined && (findJob(replica, key) ?? findClearedKey(replica, key)) !== null) return;
+  for (const name of after.filter((each) => findClearedKey(replica, each) !== null)) {
+    const cleared = clearedJobOf(replica, name);
+    const jobs = cleared && [cleared, ...predecessorsOf(replica, cleared.job.after).values()];
+    if (jobs?.some(hasOutputs) === false) continue;
+    throw new WnError('not_found', `${name} was cleared away, so no job can get its build`, {
+      safe: 'nothing was submitted',
+      hint: 'submit the build again with another key, and name that key in --after',
+    });
+  }
 }
 
 /** The given flags alone, without defaults. */
