@@ -34,7 +34,8 @@ import {
   loadJobSteps,
 } from './cards/work.js';
 import { cancelJob } from '../jobs/client/cancel.js';
-import { answerJob, retryJob } from '../jobs/client/control.js';
+import { retryJob } from '../jobs/builds/retry.js';
+import { answerJob } from '../jobs/client/control.js';
 import { answerOnBoard, trouble } from './cards/trouble.js';
 import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';

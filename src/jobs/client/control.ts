@@ -1,5 +1,4 @@
 /** Lists jobs, retries them, and answers their questions. */
-import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   changesForRefusedRetry,
@@ -100,18 +99,20 @@ function checkSubmission(replica: Replica, found: LoadedJob): void {
 
 /**
  * Throws `denied` without the `execute` right or if workers would still refuse the job, and
- * `conflict` if the job is waiting or running.
+ * `conflict` if the job is waiting or running. `check` may throw further refusals.
  */
-export async function retryJob(
+export async function queueAgain(
   group: ConsensusClient,
   name: string,
-  timeoutMs = STRONG_TIMEOUT_MS,
+  timeoutMs: number,
+  check: (found: LoadedJob) => void,
 ): Promise<LoadedJob> {
   const { replica } = group.repository;
   checkExecuteRight(replica);
   return changeWithRetries(group, name, timeoutMs, (found) => {
     const { job, refusal } = found;
     checkSubmission(replica, found);
+    if (isFinished(job)) check(found);
     if (refusal !== null && !job.claimed) return changesForRefusedRetry(job);
     if (isFinished(job) || hasLostWorker(job)) return changesForRetry();
     throw new WnError('conflict', `${name} has not ended: ${job.state}`, {
