@@ -9,7 +9,7 @@ import { waitReasons, type WaitReason } from '../model/scheduling.js';
 import { wn } from '../../core/hints/commandLine.js';
 import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
-import { DEFAULT_QUEUE, findJob, runnableJob, type LoadedJob } from './load.js';
+import { DEFAULT_QUEUE, findJob, runnableJob, whyMisplaced, type LoadedJob } from './load.js';
 
 /** A summary names this many waits, and counts the others. */
 const SUMMARY_WAITS_MAX = 3;
@@ -23,7 +23,7 @@ export interface Obstacle {
 
 type JobWait = Extract<WaitReason, { readonly name: string }>;
 
-/** Null if the job can go on without a user's help, or has ended. */
+/** Null if the job can go on without a user's help, or has ended with a result that may count. */
 export function findObstacle(replica: Replica, name: string): Obstacle | null {
   const found = findJob(replica, name);
   return found && new WaitExplainer(replica, replica.ports.clock.wallMs()).obstacle(found);
@@ -72,6 +72,8 @@ export class WaitExplainer {
   }
 
   obstacle(found: LoadedJob): Obstacle | null {
+    const misplaced = whyMisplaced(this.replica, found.node);
+    if (misplaced !== null) return { text: `workers refuse it: ${misplaced}`, isCertain: true };
     this.findCauses(found);
     return this.causes.get(found.job.name) ?? null;
   }
@@ -138,7 +140,8 @@ export class WaitExplainer {
       return { text: `${name} ${how}`, isCertain: true };
     }
     if (other.refusal === null) return null;
-    return { text: `workers refuse ${name}: ${other.refusal}`, isCertain: false };
+    const isCertain = whyMisplaced(this.replica, other.node) !== null;
+    return { text: `workers refuse ${name}: ${other.refusal}`, isCertain };
   }
 }
 

@@ -390,13 +390,10 @@ function whyNotRunnable(
   node: NodeId,
   progressFields: readonly string[] = PROGRESS_FIELDS,
 ): string | null {
-  const chain = replica.authority.creationChainOf(node);
-  if (chain?.length !== 3 || !isJobsFolder(replica, chain[1])) {
-    return 'it was made elsewhere and moved here';
-  }
-  const { fields, created, placed } = replica.view.record(node);
-  // Refuses a renamed job, because other jobs may depend on it by its original name.
-  if (created?.name !== placed?.name) return `it was made as ${created?.name}`;
+  const misplaced = whyMisplaced(replica, node);
+  if (misplaced !== null) return misplaced;
+  const chain = replica.authority.creationChainOf(node)!;
+  const { fields } = replica.view.record(node);
   const check = (key: string, nowMs?: number): string | null => {
     const shown = shownFieldAt(fields, [key]);
     const decided = decidedField(replica, node, key);
@@ -415,6 +412,17 @@ function whyNotRunnable(
     check(JOB_SPEC_FIELD, replica.ports.clock.wallMs()) ??
     (isRunFieldOriginal(replica, node) ? null : 'its run field was changed after it was submitted');
   return progressFields.reduce((found, key) => found ?? check(key), refusal);
+}
+
+/** The part of a job's refusal that no later right removes. */
+export function whyMisplaced(replica: Replica, node: NodeId): string | null {
+  const chain = replica.authority.creationChainOf(node);
+  if (chain?.length !== 3 || !isJobsFolder(replica, chain[1])) {
+    return 'it was made elsewhere and moved here';
+  }
+  const { created, placed } = replica.view.record(node);
+  // Refuses a renamed job, because other jobs may depend on it by its original name.
+  return created?.name === placed?.name ? null : `it was made as ${created?.name}`;
 }
 
 /** The part of a job's refusal that no retry removes, because it concerns the submission. */
