@@ -19,6 +19,7 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { isTagCommit, momentOfState } from '../../repo/tags/api.js';
 import { jobOfNode, readJobField, type LoadedJob } from '../client/load.js';
+import { RELEASE_SALT_MARK } from '../../tree/commit/exactFiles.js';
 import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { decodeStoredState } from '../client/storedState.js';
 import { momentsByNode } from '../../tree/paths/nodeMoments.js';
@@ -47,34 +48,49 @@ function writeIn({ history, fold }: Replica, ref: CommitRef): BuildWrite | null 
   return salt ? { job: toHex(salt.subarray(SALT_MARK.length)).slice(0, JOB_DIGITS) } : null;
 }
 
+/** A release has no job, since it may ship any folder. */
+type Builder = BuildWrite | 'release';
+
+function builderOf(replica: Replica, ref: CommitRef): Builder | null {
+  const groups = replica.fold.groups.of(replica.history.commit(ref));
+  const isRelease = groups.some((group) => group && startsWithBytes(group.salt, RELEASE_SALT_MARK));
+  return isRelease ? 'release' : writeIn(replica, ref);
+}
+
 /** Reads each commit once. Valid until the replica changes. */
 export class BuildHistory {
-  private readonly writes = new Map<string, BuildWrite | null>();
+  private readonly builders = new Map<string, Builder | null>();
   private readonly jobs = new Map<string, LoadedJob | null>();
 
   constructor(private readonly replica: Replica) {}
 
   /** Null unless a job has made the last change of the content in that state, or has deleted the file. */
-  lastWrite({ view }: FoldedState, node: NodeId): BuildWrite | null {
+  lastWrite(state: FoldedState, node: NodeId): BuildWrite | null {
+    const builder = this.lastBuilder(state, node);
+    return builder === 'release' ? null : builder;
+  }
+
+  /** Like `lastWrite`, but also finds a release. */
+  lastBuilder({ view }: FoldedState, node: NodeId): Builder | null {
     const { touches, deletes, strong } = view.record(node);
     const refs = [...Array.from(touches, ([log, seq]) => ({ log, seq })), ...deletes];
-    if (!refs.some((ref) => this.writeIn(ref) !== null)) return null;
+    if (!refs.some((ref) => this.builderOf(ref) !== null)) return null;
     for (const { op, ref, at } of view.latestOps(node)) {
       if (op.op === 'place') continue;
       const isDecidedSince = [...(strong?.fields.values() ?? [])].some((field) => field.at > at);
-      return isDecidedSince ? null : this.writeIn(ref);
+      return isDecidedSince ? null : this.builderOf(ref);
     }
     return null;
   }
 
-  /** Like `lastWrite` for the present, but null if a person's concurrent edit has merged into the file. */
-  onlyWrite(node: NodeId): BuildWrite | null {
+  /** Like `lastBuilder` for the present, but null if a person's concurrent edit has merged into the file. */
+  onlyBuilder(node: NodeId): Builder | null {
     const { replica } = this;
     const refs = Array.from(replica.view.record(node).touches, ([log, seq]) => ({ log, seq }));
-    const built = refs.filter((ref) => this.writeIn(ref) !== null);
+    const built = refs.filter((ref) => this.builderOf(ref) !== null);
     const isReplaced = (ref: CommitRef): boolean =>
       built.some((later) => later === ref || replica.history.inPast(ref, later));
-    return refs.every(isReplaced) ? this.lastWrite(replica, node) : null;
+    return refs.every(isReplaced) ? this.lastBuilder(replica, node) : null;
   }
 
   /** Also finds a job that was cleared away. Null after its purge. */
@@ -85,8 +101,8 @@ export class BuildHistory {
     });
   }
 
-  private writeIn(ref: CommitRef): BuildWrite | null {
-    return getOrInsert(this.writes, commitKey(ref), () => writeIn(this.replica, ref));
+  private builderOf(ref: CommitRef): Builder | null {
+    return getOrInsert(this.builders, commitKey(ref), () => builderOf(this.replica, ref));
   }
 }
 

@@ -38,8 +38,6 @@ import type { JobFieldUpdates } from '../model/job.js';
 /** Has the attempt that is about to commit. Jobs with one output take turns, in the order of these writes. */
 export const TURN_FIELD = 'committing';
 
-const CHANGED = 'somebody has changed it since the job’s revision';
-
 /** A file that the job's folder has at an output. */
 export interface BuiltFile extends OutputFile {
   readonly version: JobFileVersion;
@@ -180,7 +178,9 @@ class Rivals {
     const entry = replica.view.entry(path);
     const present = presentVersion(replica, path);
     if (isSameVersion(present, version)) return false;
-    if (entry === null && given !== undefined && this.isDeletedByJob(path)) return true;
+    if (entry === null && given !== undefined && this.isDeletedByBuild(path)) return true;
+    // The release of an earlier pipeline may have committed its build here. Its tag keeps that version.
+    if (entry !== null && this.history.onlyBuilder(entry.node) === 'release') return true;
     if (entry !== null && isSameVersion(version, given)) this.requireNoLaterBuild(entry.node, path);
     const builder = entry && this.builderSince(entry.node);
     const order = builder && this.requireEarlier(builder, path);
@@ -191,7 +191,8 @@ class Rivals {
       (isSameVersion(present, given) && (entry === null || given !== undefined))
     )
       return true;
-    if (entry === null || !this.isInState(entry.node)) throw notKept(path, CHANGED);
+    if (entry === null || !this.isInState(entry.node))
+      throw notKept(path, 'somebody has changed it since the job’s revision');
     // The job has got another version from a job before it.
     const [giver] = given === undefined ? [] : this.giversOf(path);
     if (giver === undefined || this.history.lastWrite(replica, entry.node) !== null) return true;
@@ -199,12 +200,12 @@ class Rivals {
   }
 
   /** Jobs of one state, as in a matrix, may each empty their folder, and still keep each other's files. */
-  private isDeletedByJob(path: string): boolean {
+  private isDeletedByBuild(path: string): boolean {
     const changedAt = (each: NodeId): string => this.replica.view.record(each).updated ?? '';
     const [node] = (this.former ??= new FormerPaths(this.replica))
       .at(path)
       .toSorted((a, b) => (changedAt(a) < changedAt(b) ? 1 : -1));
-    return node !== undefined && this.history.lastWrite(this.replica, node) !== null;
+    return node !== undefined && this.history.lastBuilder(this.replica, node) !== null;
   }
 
   /** Of the files at the outputs that the command hasn't left, those that go. `others` are from `otherBuilds`. */
@@ -234,7 +235,7 @@ class Rivals {
       if (order === 'same' || !(given.has(path) || builder?.job.at!.output.some(isReplaced)))
         continue;
       const why =
-        history.onlyWrite(node) === null
+        history.onlyBuilder(node) === null
           ? 'no job has written it'
           : whyNotDeleted(repository, found, path);
       if (why === null) removed.push(path);
@@ -293,7 +294,7 @@ class Rivals {
     );
     if (order === 'earlier' || order === 'same') return order;
     const why = `${other.job.name} has built a ${order} state`;
-    if (path !== undefined) throw notKept(path, `${CHANGED}: ${why}`);
+    if (path !== undefined) throw notKept(path, why);
     throw new WnError('invalid', `its files can’t be kept: ${why}`);
   }
 
