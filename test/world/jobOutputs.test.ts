@@ -149,3 +149,122 @@ describe('wn job wait', () => {
       assert.equal((await ann.ok('job', 'retry', 'bad', '--wait')).state, 'succeeded');
     }));
 });
+
+async function withSecondCopy(world: SimWorld, sources: Record<string, string>) {
+  const fleet = await withSources(world, sources);
+  const ci = world.machine('ci');
+  await ci.ok('join', join(world.root, 'ticket'), '.');
+  return { ...fleet, ci };
+}
+
+describe('an earlier pipeline', () => {
+  it('releases into the output while a later build waits, and can’t retry after it', () =>
+    inWorld(async (world) => {
+      const { ann, ci, out } = await withSecondCopy(world, { 'src/app': '1\n', 'src/old': 'A\n' });
+      const build = async (name: string, ...more: string[]) => {
+        await ann.ok('sync', '-m', name);
+        await ann.ok('job', 'submit', '--name', name, ...more);
+      };
+      await ci.ok('job', 'submit', '--name', 'one', ...BUILD);
+      await ci.ok('job', 'output', 'one', '--to', out);
+      ann.write('src/app', '2\n');
+      ann.write('src/new', 'B\n');
+      ann.remove('src/old');
+      await build('two', ...BUILD);
+      ann.write('src/app', '3\n');
+      await build('three', ...BUILD.filter((word) => word !== '--wait'));
+
+      const { exit, failure } = await ci.run('job', 'retry', 'one');
+      assert.deepEqual(
+        [exit, failure?.message],
+        [14, 'a retry of one would fail, because two has built a later state'],
+      );
+      await ci.ok('job', 'output', 'one', '--to', `${out}2`);
+      await ci.ok('deploy', join(out, 'dist'), '--to', 'dist', '--build', '1', '--wait', '0');
+      await ann.ok('job', 'wait', 'three');
+      assert.deepEqual([ann.read('dist/app'), ann.read('dist/new')], ['3\n', 'B\n']);
+      assert.equal(await ci.text('show', 'live:dist/app'), '1\n');
+      await build('four', ...BUILD);
+      assert.deepEqual(fs.readdirSync(join(ann.folder, 'dist')), ['app', 'new']);
+      await ann.ok('job', 'retry', 'four', '--wait');
+
+      const late = ['--at', 'live', ...BUILD.slice(2)];
+      const { failure: tooLate } = await ci.run('job', 'submit', ...late);
+      assert.match(tooLate!.message, /can’t be kept: \w+ has built a (later|concurrent) state$/);
+    }));
+});
+
+describe('a build that is gone', () => {
+  it('is never passed off as whole after a purge', () =>
+    inWorld(async (world) => {
+      const { ann, out } = await withSources(world, { 'src/a': 'A\n', 'src/b': 'B\n' });
+      await ann.ok('job', 'submit', '--name', 'one', ...BUILD);
+      for (const [path, paths, purged] of [
+        ['dist/a', ['dist/b'], 1],
+        ['dist', [], 2],
+      ] as const) {
+        await ann.ok('purge', path, '--yes');
+        const { exit, result } = await ann.run('job', 'output', 'one', '--to', out + purged);
+        assert.deepEqual([exit, result.paths, result.purged], [3, paths, purged]);
+      }
+      const after = ['--at', 'HEAD', '--after', 'one', '--wait', '--', 'true'];
+      const { failure } = await ann.run('job', 'submit', ...after);
+      assert.match(failure!.message, /a purge has erased output files of one/);
+    }));
+
+  it('is refused in --after once its key was cleared away', () =>
+    inWorld(async (world) => {
+      const { ann } = await withSources(world, {
+        'src/a': 'A\n',
+        'wn.yaml': 'jobs: { keep: 20s }\n',
+      });
+      const after = (name: string, ...more: string[]) =>
+        ann.run('job', 'submit', '--at', 'HEAD', '--after', name, ...more, '--wait', '--', 'true');
+      await ann.ok('job', 'submit', '--key', 'build', ...BUILD);
+      await ann.ok('job', 'submit', '--key', 'lint', '--wait', '--', 'true');
+      await after('build', '--key', 'test');
+      await world.advance(60_000);
+      await ann.ok('sync');
+      for (const name of ['build', 'test'])
+        assert.match((await after(name)).failure!.message, /cleared away, so no job can get/);
+      assert.equal((await after('build', '--key', 'test')).result.cleared, true);
+      assert.equal((await after('lint')).exit, 0);
+    }));
+});
+
+describe('a stale copy', () => {
+  it('asks the group for a result, and says if it can’t', () =>
+    inWorld(async (world) => {
+      const { ann, ci, anchors, out } = await withSecondCopy(world, { 'src/a': 'A\n' });
+      await ann.ok('job', 'submit', '--name', 'build', ...BUILD);
+      await ci.ok('job', 'output', 'build', '--to', out);
+      await ann.ok('job', 'submit', '--name', 'test', '--wait', '--', 'cat', 'src/a');
+      await ci.ok('job', 'wait', 'test');
+      ann.remove('src/a');
+      await ann.ok('sync', '-m', 'remove');
+      await ann.run('job', 'retry', 'test', '--wait');
+      assert.equal((await ci.run('job', 'wait', 'test')).exit, 1);
+
+      await anchors[0]!.command.stop();
+      assert.equal((await ci.run('job', 'wait', 'build')).exit, 13);
+      const offline = ci.start('job', 'output', 'build', '--to', `${out}2`);
+      assert.equal((await offline.wait()).exit, 0);
+      assert.match(offline.output, /may have a newer result than this copy knows/);
+    }));
+});
+
+describe('a job that can’t go on', () => {
+  it('ends wn job wait, and hides no other result', () =>
+    inWorld(async (world) => {
+      const { ann } = await withSources(world, { 'a.txt': 'A\n' });
+      await ann.ok('job', 'submit', '--name', 'first', '--', 'exit', '5');
+      await ann.ok('job', 'submit', '--name', 'next', '--after', 'first', '--', 'true');
+      const { exit, result } = await ann.run('job', 'wait', 'first', 'next');
+      assert.deepEqual([exit, result.items.map(({ state }) => state)], [5, ['failed', 'queued']]);
+      for (const name of ['first', 'next']) {
+        await ann.ok('mv', `jobs/${name}.md`, `jobs/${name}-2.md`);
+        const { failure } = await ann.run('job', 'wait', `${name}-2`);
+        assert.match(failure!.message, /can’t go on: workers refuse it: it was made as/);
+      }
+    }));
+});

@@ -2,6 +2,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { Flags, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
 import { countWithNoun } from '../../app/results/counted.js';
+import { warnEvenIfQuiet } from '../../app/workspace/context.js';
 import { partlyIf, type Outcome } from '../../app/workspace/outcome.js';
 import { jobArgs } from '../../cli/options/jobControlCommand.js';
 import { orNull } from '../../core/errors.js';
@@ -9,7 +10,8 @@ import { corrected, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { listOutput, writeOutput, type JobOutput } from '../../jobs/builds/fetchOutput.js';
-import { recordedNode } from '../../jobs/builds/outputRecord.js';
+import { leftFieldOf } from '../../jobs/builds/outputRecord.js';
+import { fetchJobResults } from '../../jobs/client/fetchResults.js';
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
 import type { LoadedJob } from '../../jobs/client/load.js';
 import { hasOutputs } from '../../jobs/client/predecessors.js';
@@ -24,6 +26,7 @@ interface WrittenOutput extends Pick<JobOutput, 'omitted'> {
   readonly job: string;
   readonly attempt: number;
   readonly paths: readonly string[];
+  readonly purged?: number;
 }
 
 const NOTHING_WRITTEN = 'nothing was written';
@@ -37,7 +40,8 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
     'there, because the workspace’s own folder has the newest build of any pipeline.\n\n' +
     'For a job that has failed, wn exits with 1, unless you add --failed. A failed job keeps up to ' +
     `${JOB_FAILED_OUTPUT_BYTES_MAX / 2 ** 20} MiB of changed files, and none that is ignored, looks like a secret, or exceeds ` +
-    'its rights. If it has left such a file, wn writes the others, and exits with 3.';
+    'its rights. If it has left such a file, or a purge has erased one of a job’s files, wn writes the others, and exits with 3.\n\n' +
+    'wn first asks the consensus group for the job’s newest result. Offline, it warns, and takes the result that this copy knows.';
   static override readonly args = jobArgs;
   static override readonly flags = {
     to: Flags.string({ helpValue: 'DIR', description: 'A folder that is new or empty.' }),
@@ -48,12 +52,17 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
     'wn job output test-42 --failed --to ../report',
   ];
   static override readonly reports = true;
-  static override readonly result = '{job, attempt, paths, omitted?: [{path, why}]}';
+  static override readonly result = '{job, attempt, paths, omitted?: [{path, why}], purged?}';
 
   protected async execute(): Promise<Outcome<WrittenOutput>> {
     const folder = this.emptyFolder();
     const repository = await this.flushedRepository();
     const { replica } = repository;
+    const failure = await fetchJobResults(this.context, repository);
+    if (failure !== null) {
+      const warning = `warning: the job may have a newer result than this copy knows: ${failure.message}`;
+      await warnEvenIfQuiet(this.context, warning);
+    }
     const { name } = this.checkedJob(replica).job;
     // A job's result can arrive before the commit of its files.
     const isHere = (): boolean =>
@@ -61,8 +70,12 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
     await waitForArrival(this.context, repository, name, this.notice, isHere);
     const output = listOutput(replica, this.checkedJob(replica));
     const paths = await writeOutput(this.context, repository, output, folder);
-    const { omitted = [] } = output;
+    const { omitted = [], purged } = output;
     const result = { job: name, attempt: this.checkedJob(replica).job.attempt, paths };
+    if (purged > 0) {
+      const message = `a purge has erased ${countWithNoun(purged, 'file')} of ${name}`;
+      return partlyIf({ ...result, purged, ...(omitted.length > 0 && { omitted }) }, message);
+    }
     if (omitted.length === 0) return result;
     const names = firstFew(omitted.map(({ path, why }) => `${path} (${why})`));
     return partlyIf({ ...result, omitted }, `${name} didn’t keep ${names}`);
@@ -102,7 +115,7 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
         `${name} hasn’t ended, as far as this copy knows`,
         say`to wait for it: ${wn('job wait', [name])}`,
       );
-    const isRecorded = recordedNode(replica, found) !== null;
+    const isRecorded = leftFieldOf(replica, found) !== null;
     if (!isRecorded && state === 'succeeded')
       refuse(
         `the worker of ${name} is too old to record its outputs`,

@@ -2,13 +2,14 @@
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
 import { waitAndShowOutput } from '../../cli/render/jobWait.js';
-import { EXIT } from '../../core/errors.js';
+import { EXIT, hasCode } from '../../core/errors.js';
 import { joinTexts } from '../../core/phrase.js';
 import { findClearedKey } from '../../jobs/client/clearedKeys.js';
+import { fetchJobResults } from '../../jobs/client/fetchResults.js';
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
 import { findJob, jobPath } from '../../jobs/client/load.js';
 import { jobExitStatus, type JobExitStatus } from '../../jobs/client/wait.js';
-import type { JobState } from '../../jobs/model/job.js';
+import { isFinished, type JobState } from '../../jobs/model/job.js';
 
 interface EndedJob {
   readonly job: string;
@@ -26,7 +27,9 @@ export default class JobWait extends WnCommand<typeof JobWait, EndedJobs> {
   static override readonly purpose = 'tasks';
   static override readonly description =
     'Sends the jobs, and waits for each in turn, as wn job submit --wait does. It shows their output, ' +
-    'and exits with the exit code of the first named job that hasn’t succeeded. If you interrupt wn, the jobs go on.';
+    'and exits with the exit code of the first named job that hasn’t succeeded. If you interrupt wn, the jobs go on.\n\n' +
+    'wn first asks the consensus group, because somebody may have retried a job. If this copy knows only an earlier ' +
+    'result, and nobody answers, wn exits with 13.';
   static override readonly args = {
     jobs: Args.string({
       required: true,
@@ -42,19 +45,29 @@ export default class JobWait extends WnCommand<typeof JobWait, EndedJobs> {
     const { replica } = repository;
     const clearedAs = (name: string): ReturnType<typeof findClearedKey> =>
       findJob(replica, name) === null ? findClearedKey(replica, name) : null;
+    const failure = await fetchJobResults(this.context, repository);
     // A mistyped name must not show only after the other jobs have run.
     const names = new Set(
       [this.args.jobs]
         .flat()
         .map((name) => (clearedAs(name) ? name : findJobOrThrow(replica, name).job.name)),
     );
+    for (const name of names) {
+      const known = clearedAs(name) ?? findJobOrThrow(replica, name).job;
+      if (failure !== null && isFinished(known)) throw failure;
+    }
     const [items, failures]: [EndedJob[], JobExitStatus[]] = [[], []];
     for (const name of names) {
       if (names.size > 1) await this.notice(jobPath(name));
       const cleared = clearedAs(name);
       const status = cleared
         ? jobExitStatus({ name, state: cleared.state }, cleared.exit, null)
-        : await waitAndShowOutput(this.context, repository, name, this.flags.get !== undefined);
+        : await waitAndShowOutput(
+            this.context,
+            repository,
+            name,
+            this.flags.get !== undefined,
+          ).catch(statusOfStuckJob);
       const { state, attempt } = clearedAs(name) ?? findJobOrThrow(replica, name).job;
       items.push({ job: name, path: jobPath(name), state, attempt });
       if (status.exit !== EXIT.done) failures.push(status);
@@ -69,4 +82,10 @@ export default class JobWait extends WnCommand<typeof JobWait, EndedJobs> {
   protected render({ items }: EndedJobs, out: TextOutput): void {
     for (const { path, state } of items) out.line`${out.style.bold(path)}: ${state}`;
   }
+}
+
+/** A job that can't go on is one more failure, and must not hide the results of the others. */
+function statusOfStuckJob(error: unknown): JobExitStatus {
+  if (!hasCode(error, 'failed')) throw error;
+  return { exit: EXIT.failed, message: error.message };
 }

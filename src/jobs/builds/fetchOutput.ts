@@ -18,12 +18,14 @@ import { contentInRange } from '../engine/fileContent.js';
 import { BuildHistory, stateOfJob, stateWithBuild } from './builds.js';
 import { withHandedOn } from './handedOn.js';
 import { listedFile, listingOf, writeEntry, writeNewFile, type ListedFile } from './listing.js';
-import { filesLeftBy, outputRecordOf, type OutputRecord } from './outputRecord.js';
+import { filesLeftBy, leftFieldOf, outputRecordOf, type OutputRecord } from './outputRecord.js';
 
 export interface JobOutput extends Pick<OutputRecord, 'packed' | 'omitted'> {
   /** By path. Each has the state from which it is read. */
   readonly listed: ReadonlyMap<string, ListedFile & { readonly from: Moment }>;
   readonly pack: BlobRef | null;
+  /** The number of the job's files that a purge has erased. */
+  readonly purged: number;
 }
 
 /** For an ended job that has recorded its outputs. Throws `not_found` until their commits are here. */
@@ -44,7 +46,9 @@ export function listOutput(replica: Replica, found: LoadedJob): JobOutput {
       if (file !== undefined) listed.set(path, { from: own, ...file });
     }
   }
-  return { ...record, listed, pack: pack === undefined ? null : built.view.blobOf(pack) };
+  const { fileCount } = leftFieldOf(replica, found)!;
+  const purged = Math.max(0, fileCount - listed.size - (record.packed?.length ?? 0));
+  return { ...record, listed, purged, pack: pack === undefined ? null : built.view.blobOf(pack) };
 }
 
 /** `folder` must be empty or missing, and is so again after a failure. Returns the paths, sorted. */

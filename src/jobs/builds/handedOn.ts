@@ -14,7 +14,7 @@ import type { LoadedJob } from '../client/load.js';
 import { hasOutputs, predecessorsOf } from '../client/predecessors.js';
 import { BuildHistory, compareStates, stateOfJob, stateWithBuild } from './builds.js';
 import { listedFile, type ListedFile, type StateListing } from './listing.js';
-import { filesLeftBy } from './outputRecord.js';
+import { filesLeftBy, leftFieldOf } from './outputRecord.js';
 
 /** How surely a job has made a file at its outputs. A worker commits no file that the workspace has already. */
 const RANK = { asGiven: 0, changed: 1, committed: 2 } as const;
@@ -147,5 +147,7 @@ function outputsOf(replica: Replica, by: LoadedJob, wanted: Moment): BuilderOutp
     const listed = { ...listedFile(history, given, entry.node), from: source };
     outputs.set(entry.path, { by, rank: RANK.asGiven, facts: fileFactsOf(given, entry), listed });
   }
+  if (entries.length + asGiven.length < (leftFieldOf(replica, by)?.fileCount ?? 0))
+    throw new WnError('invalid', `a purge has erased output files of ${by.job.name}`);
   return { outputs, left: new Set([...outputs.keys(), ...asGiven]), given };
 }

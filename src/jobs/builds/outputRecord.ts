@@ -20,7 +20,7 @@ import { textOps } from '../../tree/text/textOps.js';
 import { readJobField, type LoadedJob } from '../client/load.js';
 import { JOBS_FOLDER } from '../model/job.js';
 
-/** The attempt, followed by the id of its record if it needs one. */
+/** The attempt, the number of files that it has kept, and the id of its record if it needs one. */
 export const LEFT_FIELD = 'left';
 
 export interface OutputRecord {
@@ -47,11 +47,12 @@ export interface PackedFile {
 export async function storeOutputRecord(
   work: WorkCopy,
   { node, job }: LoadedJob,
+  fileCount: number,
   record: OutputRecord,
   pack: BlobRef | null = null,
 ): Promise<string> {
   const { replica } = work;
-  const words: (string | number)[] = [job.attempt];
+  const words: (string | number)[] = [job.attempt, fileCount];
   if (Object.values(record).flat().length === 0) return words.join(' ');
   await work.change(
     null,
@@ -71,19 +72,26 @@ export async function storeOutputRecord(
         draft.add({ op: 'delete', node: contents });
       }
       draft.add({ op: 'delete', node: list });
-      words[1] = list;
+      words[2] = list;
     },
     { skipsCheck: true },
   );
   return words.join(' ');
 }
 
-/** Empty if the last attempt needs no record. Null if it has made none, as on a worker with 0.9.0. */
-export function recordedNode(replica: Replica, { node, job }: LoadedJob): NodeId | null {
+interface LeftField {
+  /** A purge erases a file from the job's state, too. Only this number then shows that one is missing. */
+  readonly fileCount: number;
+  /** Absent if the attempt needs no record. */
+  readonly record: NodeId | undefined;
+}
+
+/** Null if the last attempt has recorded nothing, as on a worker with 0.9.0. */
+export function leftFieldOf(replica: Replica, { node, job }: LoadedJob): LeftField | null {
   const value = readJobField(replica, node, LEFT_FIELD);
-  const [, attempt, id = ''] =
-    /^(\d+)(?: ([0-9a-f]{32}))?$/.exec(typeof value === 'string' ? value : '') ?? [];
-  return Number(attempt) === job.attempt ? id : null;
+  const [, attempt, count, record] =
+    /^(\d+) (\d+)(?: ([0-9a-f]{32}))?$/.exec(typeof value === 'string' ? value : '') ?? [];
+  return Number(attempt) === job.attempt ? { fileCount: Number(count), record } : null;
 }
 
 /** `built` is the job's own state, so no later edit of the record counts. Throws `invalid` after a purge. */
@@ -92,7 +100,7 @@ export function outputRecordOf(
   found: LoadedJob,
   built: FoldedState,
 ): OutputRecord {
-  const node = recordedNode(replica, found);
+  const node = leftFieldOf(replica, found)?.record;
   const record = node ? parseOutputRecord(built.view.text(node)) : {};
   if (record !== null) return record;
   throw new WnError('invalid', `a purge has erased the outputs of ${found.job.name}`);

@@ -58,7 +58,7 @@ export function keepFailedOutput(
               await replica.flush(null);
               return ref;
             });
-      return storeOutputRecord(own, found, record, pack);
+      return storeOutputRecord(own, found, asGiven.length + packed.length, record, pack);
     });
     const notes = omitted.map(({ path, why }) => `didn’t keep ${path}: ${why}`);
     return recordedBuild(replica, left, notes);

@@ -112,7 +112,7 @@ export function keepBuild(
     const foreign = filesAt(replica, found.job.at!.output).flatMap(({ path }) =>
       left.has(path) ? [] : path,
     );
-    const record = await storeOutputRecord(own, found, {
+    const record = await storeOutputRecord(own, found, left.size, {
       foreign,
       asGiven: [...asGiven, ...links],
     });

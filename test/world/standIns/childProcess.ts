@@ -5,7 +5,7 @@
  *     test ! -e PATH           fails if the file exists
  *     build SECONDS            after that time, copies the files of src/ into dist/
  *     cat PATH…
- *     echo WORD…, true, false
+ *     echo WORD…, true, false, exit CODE
  */
 import { EventEmitter } from 'node:events';
 import { cpSync, rmSync, existsSync, readFileSync } from 'node:fs';
@@ -41,7 +41,7 @@ export function spawn(
   const parent = currentProcess();
   // The shell that kills a command when `wn` dies. Here the parent's end does that.
   if (program === '/bin/sh') return child;
-  if (!['sleep', 'echo', 'true', 'false', 'test', 'build', 'cat'].includes(program)) {
+  if (!['sleep', 'echo', 'true', 'false', 'test', 'build', 'cat', 'exit'].includes(program)) {
     const error = Object.assign(new Error(`spawn ${program} ENOENT`), { code: 'ENOENT' });
     parent.clock.after(0, () => child.emit('error', error));
     return child;
@@ -78,7 +78,7 @@ export function spawn(
   const cancel = clock.after(lastsMs, () => {
     if (program === 'build') build(cwd, args);
     const isMissing = program === 'cat' && !args.every((path) => existsSync(resolve(cwd, path)));
-    end(fails || isMissing ? 1 : 0, null);
+    end(program === 'exit' ? Number(args[0]) : fails || isMissing ? 1 : 0, null);
   });
   child.pid = pid;
   kernel.children.push(run);
