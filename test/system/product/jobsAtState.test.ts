@@ -170,7 +170,7 @@ describe('a job’s files', function () {
 
   for (const [why, script, at = 'HEAD'] of [
     [/client can’t be kept: somebody has changed it/, 'echo mine > client', 'one'],
-    [/added can’t be kept: somebody has changed it/, 'echo mine > added', 'one'],
+    [/added can’t be kept: job\d+ has built a later state/, 'echo mine > added', 'one'],
     [/b can’t be kept: it is a link/, 'ln -s /etc/hostname b'],
     [/\.env can’t be kept: it looks like/, 'echo KEY=1 > .env'],
     [/may not write in jobs/, 'mkdir jobs; touch jobs/x.md'],
