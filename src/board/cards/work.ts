@@ -60,7 +60,7 @@ export function readJobOutputFrom(
   from: number,
 ): JobOutputPart {
   const { job } = findJobOrThrow(replica, name);
-  const output = readOutput(replica, job.name, job.attempt);
+  const output = readOutput(replica, job, job.attempt);
   return { attempt: job.attempt, text: output.slice(from), next: output.length };
 }
 

@@ -4,6 +4,8 @@ import { timeoutFlag } from './groupFlags.js';
 import { ConsensusClient } from '../../app/group/client.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { jobStatusByName, stateText, type JobStatus } from '../../jobs/client/control.js';
+import { ownJobOrName, type JobRef } from '../../jobs/client/findByName.js';
+import type { LoadedJob } from '../../jobs/client/load.js';
 import type { Outcome } from '../../app/workspace/outcome.js';
 
 export const jobArgs = {
@@ -29,20 +31,18 @@ export abstract class JobControlCommand extends WnCommand<
 
   protected abstract readonly steer: (
     group: ConsensusClient,
-    name: string,
+    ref: JobRef,
     timeoutMs: number,
-  ) => Promise<{
-    readonly job: { readonly name: string };
-    readonly descendants?: readonly string[];
-  }>;
+  ) => Promise<LoadedJob & { readonly descendants?: readonly string[] }>;
 
   protected async execute(): Promise<Outcome<JobControlResult>> {
     const repository = await this.repository();
     // A running job may use these commands, but not after another worker has claimed it.
     await workCopyAfterClaimCheck(this.context, repository, { token: undefined });
     const group = new ConsensusClient(this.context, repository);
-    const { job, descendants = [] } = await this.steer(group, this.args.job, this.flags.timeout);
-    const status = jobStatusByName(repository.replica, job.name, this.context.clock.wallMs());
+    const ref = ownJobOrName(repository.replica, this.args.job);
+    const { descendants = [], ...found } = await this.steer(group, ref, this.flags.timeout);
+    const status = jobStatusByName(repository.replica, found, this.context.clock.wallMs());
     return { ...status, ...(descendants.length > 0 && { descendants }) };
   }
 

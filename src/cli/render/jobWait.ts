@@ -6,6 +6,7 @@ import { EXIT } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import type { LoadedJob } from '../../jobs/client/load.js';
 import { OutputFollower, readOutput } from '../../jobs/client/logs.js';
 import { waitForJob, type JobExitStatus, type JobWaitOptions } from '../../jobs/client/wait.js';
 import type { CommandContext } from '../context.js';
@@ -19,31 +20,31 @@ import { lastLines, renderJobOutput } from './jobOutput.js';
 export async function waitAndShowOutput(
   context: CommandContext,
   repository: Repository,
-  name: string,
+  watched: LoadedJob,
   isValueAsked: boolean,
 ): Promise<JobExitStatus> {
   const { replica } = repository;
   const { stdout, json, quiet, inBatch } = context;
   const isLive = !json && !quiet && !inBatch && !isValueAsked;
   const warn = (text: UserText): Promise<void> => notice(context, text);
-  const lastAttempt = (): number => findJobOrThrow(replica, name).job.attempt;
+  let { job } = findJobOrThrow(replica, watched);
   // The last attempt of a job that is queued again has ended, and isn't what the user waits for.
-  const isQueued = findJobOrThrow(replica, name).job.state === 'queued';
-  const follower = new OutputFollower(replica, lastAttempt() + (isQueued ? 1 : 0));
+  const follower = new OutputFollower(replica, job.attempt + (job.state === 'queued' ? 1 : 0));
   let shownAttempt = 1;
   const onChange: JobWaitOptions['onChange'] = async (found) => {
+    job = found.job;
     for (const { attempt, text } of isLive ? follower.newPieces(found) : []) {
       forbidRepeating(context);
-      if (attempt > shownAttempt) await warn(`${name}: attempt ${attempt}`);
+      if (attempt > shownAttempt) await warn(`${job.name}: attempt ${attempt}`);
       shownAttempt = attempt;
       await (stdout.isTty ? stdout : context.stderr).write(escaped(text));
     }
   };
-  const status = await waitForJob(context, repository, name, warn, { onChange });
+  const status = await waitForJob(context, repository, watched, warn, { onChange });
   // A batch, and `--json` with `--quiet`, print nothing but JSON, even if stderr is joined to it.
   const isOnlyJson = inBatch || (json && quiet);
   if (!isLive && !isOnlyJson && status.exit !== EXIT.done)
-    await showLastLines(context, name, readOutput(replica, name, lastAttempt()));
+    await showLastLines(context, job.name, readOutput(replica, job, job.attempt));
   return status;
 }
 

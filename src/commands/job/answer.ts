@@ -5,6 +5,7 @@ import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { askingAboutSecrets } from '../../app/workspace/secretQuestions.js';
 import { secretFlags } from '../../cli/options/commitCommand.js';
+import { ownJobOrName } from '../../jobs/client/findByName.js';
 
 export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResult> {
   static override readonly summary = 'Answer a job’s question';
@@ -26,7 +27,7 @@ export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResu
     const repository = await this.repository();
     const work = await workCopyAfterClaimCheck(this.context, repository, { token: undefined });
     return askingAboutSecrets(this.context, this.flags.force, (takesSecrets) =>
-      answerJob(work, this.args.job, this.args.answer, takesSecrets),
+      answerJob(work, ownJobOrName(work.replica, this.args.job), this.args.answer, takesSecrets),
     );
   }
 

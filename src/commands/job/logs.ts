@@ -6,7 +6,7 @@ import {
   readOutput,
   type OutputPiece,
 } from '../../jobs/client/logs.js';
-import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
 import { waitForOutput, watchJob } from '../../jobs/client/wait.js';
 import { isFinished } from '../../jobs/model/job.js';
 import { jobArgs } from '../../cli/options/jobControlCommand.js';
@@ -41,20 +41,20 @@ export default class JobLogs extends WnCommand<typeof JobLogs, OutputPiece> {
   protected async execute(): Promise<Outcome<OutputPiece> | void> {
     const repository = await this.repository();
     const { replica } = repository;
-    const { job } = findJobOrThrow(replica, this.args.job);
+    const watched = findJobOrThrow(replica, ownJobOrName(replica, this.args.job));
+    const { job } = watched;
     const { attempt: asked, follow } = this.flags;
-    const { name } = job;
     const attempt = asked ?? job.attempt;
 
     if (!follow) {
-      const isWhole = await waitForOutput(this.context, repository, name, attempt, this.notice);
-      const logged = { job: name, attempt, text: readOutput(replica, name, attempt) };
+      const isWhole = await waitForOutput(this.context, repository, watched, attempt, this.notice);
+      const logged = { job: job.name, attempt, text: readOutput(replica, job, attempt) };
       if (isWhole) return logged;
       const missing = 'not all of its output is here; its worker has yet to send the rest';
       return new ResultWithExitCode(logged, EXIT.unreachable, missing);
     }
     const follower = new OutputFollower(replica, attempt, asked);
-    await watchJob(this.context, repository, name, this.notice, async (found) => {
+    await watchJob(this.context, repository, watched, this.notice, async (found) => {
       for (const piece of follower.newPieces(found)) await this.print(piece);
       const shown = follower.attempt;
       // The job's result can arrive before the end of its output.

@@ -12,7 +12,7 @@ import { firstFew } from '../../core/text/firstFew.js';
 import { listOutput, writeOutput, type JobOutput } from '../../jobs/builds/fetchOutput.js';
 import { leftFieldOf } from '../../jobs/builds/outputRecord.js';
 import { fetchJobResults } from '../../jobs/client/fetchResults.js';
-import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
 import type { LoadedJob } from '../../jobs/client/load.js';
 import { hasOutputs } from '../../jobs/client/predecessors.js';
 import { waitForArrival } from '../../jobs/client/wait.js';
@@ -63,15 +63,19 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
       const warning = `warning: the job may have a newer result than this copy knows: ${failure.message}`;
       await warnEvenIfQuiet(this.context, warning);
     }
-    const { name } = this.checkedJob(replica).job;
+    const meant = findJobOrThrow(replica, ownJobOrName(replica, this.args.job));
     // A job's result can arrive before the commit of its files.
-    const isHere = (): boolean =>
-      orNull(() => stateWithBuild(replica, this.checkedJob(replica))) !== null;
-    await waitForArrival(this.context, repository, name, this.notice, isHere);
-    const output = listOutput(replica, this.checkedJob(replica));
+    const isHere = (): boolean => {
+      const found = this.checkedJob(replica, meant);
+      return orNull(() => stateWithBuild(replica, found)) !== null;
+    };
+    await waitForArrival(this.context, repository, meant, this.notice, isHere);
+    const found = this.checkedJob(replica, meant);
+    const { name, attempt } = found.job;
+    const output = listOutput(replica, found);
     const paths = await writeOutput(this.context, repository, output, folder);
     const { omitted = [], purged } = output;
-    const result = { job: name, attempt: this.checkedJob(replica).job.attempt, paths };
+    const result = { job: name, attempt, paths };
     if (purged > 0) {
       const message = `a purge has erased ${countWithNoun(purged, 'file')} of ${name}`;
       return partlyIf({ ...result, purged, ...(omitted.length > 0 && { omitted }) }, message);
@@ -99,8 +103,8 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
     });
   }
 
-  private checkedJob(replica: Replica): LoadedJob {
-    const found = findJobOrThrow(replica, this.args.job);
+  private checkedJob(replica: Replica, meant: LoadedJob): LoadedJob {
+    const found = findJobOrThrow(replica, meant);
     const { name, state } = found.job;
     const refuse = (message: string, hint: UserText): never => {
       throw new WnError('failed', message, { safe: NOTHING_WRITTEN, hint });

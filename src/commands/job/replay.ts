@@ -1,7 +1,7 @@
 /** Replays a job's script with the recorded results of its steps, without carrying out any step. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { childProcessEngine } from '../../jobs/engineServer/chooseEngine.js';
-import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
 import { packProgram } from '../../jobs/client/program.js';
 import { replayJob, type ReplayResult } from '../../jobs/client/replay.js';
 import { renderJobSteps } from '../../cli/render/steps.js';
@@ -26,7 +26,7 @@ export default class JobReplay extends WnCommand<typeof JobReplay, ReplayResult>
     const group = await this.group();
     const { repository } = group;
     const { job, script } = this.args;
-    const found = findJobOrThrow(repository.replica, job);
+    const found = findJobOrThrow(repository.replica, ownJobOrName(repository.replica, job));
     const edited =
       script === undefined ? null : await packProgram(repository, repository.path(script));
     const engine = childProcessEngine(this.context);

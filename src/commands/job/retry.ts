@@ -5,7 +5,7 @@ import { waitAndShowOutput } from '../../cli/render/jobWait.js';
 import { noteOwnBuild } from '../../jobs/builds/ownBuilds.js';
 import { retryJob } from '../../jobs/builds/retry.js';
 import { catchUpFully } from '../../app/remotes/catchUp.js';
-import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
 import {
   JobControlCommand,
   steerFlags,
@@ -32,16 +32,20 @@ export default class JobRetry extends JobControlCommand {
   protected override async execute(): Promise<Outcome<JobControlResult>> {
     const repository = await this.repository();
     const { replica } = repository;
-    const found = findJobOrThrow(replica, this.args.job);
+    const found = findJobOrThrow(replica, ownJobOrName(replica, this.args.job));
     // Only a current copy knows of a later build.
     if (hasOutputs(found)) await catchUpFully(this.context, repository, this.flags.timeout);
     const queued = await super.execute();
     await noteOwnBuild(replica, found);
     if (!('wait' in this.flags) || this.flags.wait !== true) return queued;
-    const { name } = found.job;
     const isValueAsked = this.flags.get !== undefined;
-    const { exit, message } = await waitAndShowOutput(this.context, repository, name, isValueAsked);
-    const status = jobStatusByName(replica, name, this.context.clock.wallMs());
+    const { exit, message } = await waitAndShowOutput(
+      this.context,
+      repository,
+      found,
+      isValueAsked,
+    );
+    const status = jobStatusByName(replica, found, this.context.clock.wallMs());
     return new ResultWithExitCode(status, exit, message, 'failed');
   }
 }

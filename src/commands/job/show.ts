@@ -4,6 +4,7 @@ import { printTextsIn } from '../../core/phrase.js';
 import { jobDetails, type JobDetails } from '../../jobs/client/details.js';
 import { renderJobSteps } from '../../cli/render/steps.js';
 import { jobArgs } from '../../cli/options/jobControlCommand.js';
+import { ownJobOrName } from '../../jobs/client/findByName.js';
 
 export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   static override readonly summary = 'Show a job’s state and result';
@@ -23,7 +24,9 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
     'steps?: [{step, call, args, started, ms?, result?, error?}], outputs: [{attempt, path}]}';
 
   protected async execute(): Promise<JobDetails> {
-    return jobDetails(await this.group(), this.args.job, this.context.clock.wallMs());
+    const group = await this.group();
+    const ref = ownJobOrName(group.repository.replica, this.args.job);
+    return jobDetails(group, ref, this.context.clock.wallMs());
   }
 
   protected render(

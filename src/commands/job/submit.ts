@@ -39,7 +39,7 @@ import { askingAboutSecrets } from '../../app/workspace/secretQuestions.js';
 import { secretFlags } from '../../cli/options/commitCommand.js';
 import { noteOwnBuild } from '../../jobs/builds/ownBuilds.js';
 import { buildToRunOn } from '../../jobs/builds/stateOfBuilds.js';
-import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
 
 interface SubmitResult extends JobStatus {
   /** False if a job with this key existed already. */
@@ -175,12 +175,13 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     );
     const cleared = created ? null : findClearedKey(replica, name);
     if (cleared !== null) return this.clearedResult(name, command, cleared);
-    await noteOwnBuild(replica, findJobOrThrow(replica, name));
+    const found = findJobOrThrow(replica, ownJobOrName(replica, name));
+    await noteOwnBuild(replica, found);
     const shown = (): SubmitResult => {
-      return { ...jobStatusByName(replica, name, this.context.clock.wallMs()), created };
+      return { ...jobStatusByName(replica, found, this.context.clock.wallMs()), created };
     };
     if (!wait) {
-      const obstacle = findObstacle(replica, name);
+      const obstacle = findObstacle(replica, found);
       if (obstacle !== null) await this.notice(`${name} can’t start: ${obstacle.text}`);
       const isHereOnly = await fileHasUnsentChanges(replica, shown().path);
       if (isHereOnly) await this.notice(say`workers elsewhere get it with the next ${wn('sync')}`);
@@ -188,7 +189,12 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     }
     await this.notice(shown().path);
     const isValueAsked = this.flags.get !== undefined;
-    const { exit, message } = await waitAndShowOutput(this.context, repository, name, isValueAsked);
+    const { exit, message } = await waitAndShowOutput(
+      this.context,
+      repository,
+      found,
+      isValueAsked,
+    );
     return new ResultWithExitCode(shown(), exit, message, 'failed');
   }
 

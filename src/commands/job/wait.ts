@@ -1,15 +1,16 @@
 /** Waits until jobs have ended. */
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
+import type { Repository } from '../../app/workspace/repository.js';
 import { waitAndShowOutput } from '../../cli/render/jobWait.js';
 import { EXIT, hasCode } from '../../core/errors.js';
 import { joinTexts } from '../../core/phrase.js';
-import { findClearedKey } from '../../jobs/client/clearedKeys.js';
+import { findClearedKey, type ClearedKey } from '../../jobs/client/clearedKeys.js';
 import { fetchJobResults } from '../../jobs/client/fetchResults.js';
-import { findJobOrThrow } from '../../jobs/client/findByName.js';
-import { findJob, jobPath } from '../../jobs/client/load.js';
+import { findJobOrThrow, ownJobOrName, shownJob } from '../../jobs/client/findByName.js';
+import { jobPath, type LoadedJob } from '../../jobs/client/load.js';
 import { jobExitStatus, type JobExitStatus } from '../../jobs/client/wait.js';
-import { isFinished, type JobState } from '../../jobs/model/job.js';
+import { isFinished, type Job, type JobState } from '../../jobs/model/job.js';
 
 interface EndedJob {
   readonly job: string;
@@ -43,33 +44,25 @@ export default class JobWait extends WnCommand<typeof JobWait, EndedJobs> {
   protected async execute(): Promise<Outcome<EndedJobs>> {
     const repository = await this.repository();
     const { replica } = repository;
-    const clearedAs = (name: string): ReturnType<typeof findClearedKey> =>
-      findJob(replica, name) === null ? findClearedKey(replica, name) : null;
     const failure = await fetchJobResults(this.context, repository);
     // A mistyped name must not show only after the other jobs have run.
-    const names = new Set(
-      [this.args.jobs]
-        .flat()
-        .map((name) => (clearedAs(name) ? name : findJobOrThrow(replica, name).job.name)),
-    );
-    for (const name of names) {
-      const known = clearedAs(name) ?? findJobOrThrow(replica, name).job;
-      if (failure !== null && isFinished(known)) throw failure;
+    const jobs = new Map<string, LoadedJob | ClearedKey>();
+    for (const typed of [this.args.jobs].flat()) {
+      const found =
+        findClearedKey(replica, typed) ?? findJobOrThrow(replica, ownJobOrName(replica, typed));
+      if (failure !== null && isFinished('job' in found ? found.job : found)) throw failure;
+      jobs.set('job' in found ? found.job.name : typed, found);
     }
     const [items, failures]: [EndedJob[], JobExitStatus[]] = [[], []];
-    for (const name of names) {
-      if (names.size > 1) await this.notice(jobPath(name));
-      const cleared = clearedAs(name);
-      const status = cleared
-        ? jobExitStatus({ name, state: cleared.state }, cleared.exit, null)
-        : await waitAndShowOutput(
-            this.context,
-            repository,
-            name,
-            this.flags.get !== undefined,
-          ).catch(statusOfStuckJob);
-      const { state, attempt } = clearedAs(name) ?? findJobOrThrow(replica, name).job;
-      items.push({ job: name, path: jobPath(name), state, attempt });
+    for (const [name, found] of jobs) {
+      if (jobs.size > 1) await this.notice(jobPath(name));
+      const { job, status } = await this.waitFor(repository, name, found);
+      items.push({
+        job: job.name,
+        path: jobPath(job.name),
+        state: job.state,
+        attempt: job.attempt,
+      });
       if (status.exit !== EXIT.done) failures.push(status);
     }
     const message = joinTexts(
@@ -77,6 +70,26 @@ export default class JobWait extends WnCommand<typeof JobWait, EndedJobs> {
       '; ',
     );
     return new ResultWithExitCode({ items }, failures[0]?.exit ?? EXIT.done, message, 'failed');
+  }
+
+  private async waitFor(
+    repository: Repository,
+    name: string,
+    found: LoadedJob | ClearedKey,
+  ): Promise<{ job: Pick<Job, 'name' | 'state' | 'attempt'>; status: JobExitStatus }> {
+    const { replica } = repository;
+    if (!('job' in found)) {
+      const job = { ...found, name };
+      return { job, status: jobExitStatus(job, found.exit, null) };
+    }
+    // The workers may have cleared it away during the wait for the others.
+    const cleared = shownJob(replica, found.node) === null && findClearedKey(replica, name);
+    if (cleared) return this.waitFor(repository, name, cleared);
+    const isValueAsked = this.flags.get !== undefined;
+    const status = await waitAndShowOutput(this.context, repository, found, isValueAsked).catch(
+      statusOfStuckJob,
+    );
+    return { job: findJobOrThrow(replica, found).job, status };
   }
 
   protected render({ items }: EndedJobs, out: TextOutput): void {

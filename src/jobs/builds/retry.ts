@@ -7,6 +7,7 @@ import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { overlapsPathFilter } from '../../tree/paths/names.js';
 import { queueAgain } from '../client/control.js';
+import type { JobRef } from '../client/findByName.js';
 import { loadJobs, type LoadedJob } from '../client/load.js';
 import { hasOutputs, predecessorsOf } from '../client/predecessors.js';
 import { BuildHistory, compareStates, stateOfJob } from './builds.js';
@@ -15,11 +16,11 @@ import { filesAt, leftFieldOf } from './outputRecord.js';
 /** Throws like `queueAgain`, and `conflict` after a later build. */
 export function retryJob(
   group: ConsensusClient,
-  name: string,
+  ref: JobRef,
   timeoutMs = STRONG_TIMEOUT_MS,
 ): Promise<LoadedJob> {
   const { replica } = group.repository;
-  return queueAgain(group, name, timeoutMs, (found) => refuseOutdatedBuild(replica, found));
+  return queueAgain(group, ref, timeoutMs, (found) => refuseOutdatedBuild(replica, found));
 }
 
 /** The new attempt could only fail, and its failure would replace the job's good result. */

@@ -8,6 +8,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { changesForCancel, isFinished, type Job } from '../model/job.js';
 import { changeWithRetries } from './control.js';
+import type { JobRef } from './findByName.js';
 import { findJob, loadJobs, type LoadedJob } from './load.js';
 import { changeWithoutClaim } from './transitions.js';
 
@@ -26,15 +27,15 @@ export interface CancelledJob extends LoadedJob {
 /** Returns the job after the change. Throws `conflict` if it has already ended in another way. */
 export async function cancelJob(
   group: ConsensusClient,
-  name: string,
+  ref: JobRef,
   timeoutMs = STRONG_TIMEOUT_MS,
 ): Promise<CancelledJob> {
   let wake: Job['wake'] = null;
-  const found = await changeWithRetries(group, name, timeoutMs, ({ job }, nowMs) => {
+  const found = await changeWithRetries(group, ref, timeoutMs, ({ job }, nowMs) => {
     wake = job.wake;
     if (needsCancel(job)) return changesForCancel(job, nowMs);
     if (job.state === 'cancelled' || job.state === 'cancelling') return null;
-    throw hasEndedError(name, job, openDescendants(group.repository.replica, job));
+    throw hasEndedError(job, openDescendants(group.repository.replica, job));
   });
   const reason = `${found.job.name} was cancelled`;
   const descendants = await cancelDescendants(group, { ...found.job, wake }, reason, timeoutMs);
@@ -42,7 +43,7 @@ export async function cancelJob(
   return { ...found, descendants };
 }
 
-function hasEndedError(name: string, { state }: Job, descendants: readonly string[]): WnError {
+function hasEndedError({ name, state }: Job, descendants: readonly string[]): WnError {
   const [first] = descendants;
   if (first === undefined) {
     return new WnError('conflict', `${name} has ended: ${state}`, {

@@ -12,7 +12,7 @@ import { WaitExplainer } from './explainWaits.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { changeWithoutClaim } from './transitions.js';
-import { findJobOrThrow } from './findByName.js';
+import { findJobOrThrow, type JobRef } from './findByName.js';
 import {
   ANSWERED_QUESTION_FIELD,
   loadJobs,
@@ -74,8 +74,8 @@ export function jobTimes(replica: Replica, name: string, nowMs: number): JobTime
   };
 }
 
-export function jobStatusByName(replica: Replica, name: string, nowMs: number): JobStatus {
-  return toJobResult(findJobOrThrow(replica, name), new WaitExplainer(replica, nowMs));
+export function jobStatusByName(replica: Replica, ref: JobRef, nowMs: number): JobStatus {
+  return toJobResult(findJobOrThrow(replica, ref), new WaitExplainer(replica, nowMs));
 }
 
 function toJobResult(found: LoadedJob, explainer: WaitExplainer): JobStatus {
@@ -103,21 +103,21 @@ function checkSubmission(replica: Replica, found: LoadedJob): void {
  */
 export async function queueAgain(
   group: ConsensusClient,
-  name: string,
+  ref: JobRef,
   timeoutMs: number,
   check: (found: LoadedJob) => void,
 ): Promise<LoadedJob> {
   const { replica } = group.repository;
   checkExecuteRight(replica);
-  return changeWithRetries(group, name, timeoutMs, (found) => {
+  return changeWithRetries(group, ref, timeoutMs, (found) => {
     const { job, refusal } = found;
     checkSubmission(replica, found);
     if (isFinished(job)) check(found);
     if (refusal !== null && !job.claimed) return changesForRefusedRetry(job);
     if (isFinished(job) || hasLostWorker(job)) return changesForRetry();
-    throw new WnError('conflict', `${name} has not ended: ${job.state}`, {
+    throw new WnError('conflict', `${job.name} has not ended: ${job.state}`, {
       safe: 'nothing was changed',
-      hint: say`end it first: ${wn('job cancel', [name])}`,
+      hint: say`end it first: ${wn('job cancel', [job.name])}`,
     });
   });
 }
@@ -127,20 +127,20 @@ const TRIES_MAX = 5;
 /** Reads the job again and retries if somebody else changed it at the same time. */
 export async function changeWithRetries(
   group: ConsensusClient,
-  name: string,
+  ref: JobRef,
   timeoutMs: number,
   decide: (found: LoadedJob, nowMs: number) => JobFieldUpdates | null,
 ): Promise<LoadedJob> {
   const { replica } = group.repository;
   for (let tries = 1; ; tries++) {
     await group.refresh(timeoutMs);
-    const found = findJobOrThrow(replica, name);
+    const found = findJobOrThrow(replica, ref);
     const changes = decide(found, replica.ports.clock.wallMs());
     if (changes === null) return found;
     try {
       await changeWithoutClaim(group, [found], () => changes, timeoutMs);
       await group.updateFiles();
-      return findJobOrThrow(replica, found.job.name);
+      return findJobOrThrow(replica, found);
     } catch (error) {
       if (rethrowIfBug(error).code !== 'conflict' || tries === TRIES_MAX) throw error;
     }
@@ -159,12 +159,12 @@ export interface AnswerJobResult {
 /** Answers the question of a waiting script. Throws `conflict` if the job asks nothing, or `denied`. */
 export async function answerJob(
   work: WorkCopy,
-  name: string,
+  ref: JobRef,
   answer: string,
   takesSecrets = false,
 ): Promise<AnswerJobResult> {
   const { replica } = work;
-  const found = findJobOrThrow(replica, name);
+  const found = findJobOrThrow(replica, ref);
   const { node, path, job, refusal } = found;
   const question = readJobField(replica, node, 'question');
   if (typeof question !== 'string' || isFinished(job)) {

@@ -7,9 +7,9 @@ import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
 import { recordedSteps, type JobStepResult } from './replay.js';
 import { lostWorkers, type LostWorker } from './lostWorkers.js';
-import { outputPath } from './logs.js';
+import { storedOutputPath } from './logs.js';
 import { WaitExplainer, workerCommandFor } from './explainWaits.js';
-import { findJobOrThrow } from './findByName.js';
+import { findJobOrThrow, type JobRef } from './findByName.js';
 import { readJobField, submitterOf } from './load.js';
 import { jobStatusByName, type JobStatus } from './control.js';
 import { wn } from '../../core/hints/commandLine.js';
@@ -60,11 +60,11 @@ const RESULT_FIELDS = [
 /** Throws `not_found` for an unknown job. */
 export async function jobDetails(
   group: ConsensusClient,
-  name: string,
+  ref: JobRef,
   nowMs: number,
 ): Promise<JobDetails> {
   const { replica } = group.repository;
-  const found = findJobOrThrow(replica, name);
+  const found = findJobOrThrow(replica, ref);
   const { node, job, refusal } = found;
   const { env, after, retries, timeoutMs } = job;
   const { device, deviceName } = deviceIdAndName(replica, submitterOf(replica, node) ?? '');
@@ -80,7 +80,7 @@ export async function jobDetails(
   const isOverdue = claim !== undefined && Date.parse(claim.until) < nowMs && !isFinished(job);
   const worker = readJobField(replica, node, 'worker');
   return {
-    ...jobStatusByName(replica, job.name, nowMs),
+    ...jobStatusByName(replica, found, nowMs),
     waitsFor: isDue ? [say`for a worker: ${workerCommandFor(job)}`] : waits,
     ...(job.state === 'succeeded' &&
       refusal !== null && { warning: `jobs that wait for this one won’t start: ${refusal}` }),
@@ -101,9 +101,10 @@ export async function jobDetails(
       steps,
     }),
     ...(claim !== undefined && { claim }),
-    outputs: attempts
-      .map((attempt) => ({ attempt, path: outputPath(job.name, attempt) }))
-      .filter(({ path }) => replica.view.entry(path) !== null),
+    outputs: attempts.flatMap((attempt) => {
+      const path = storedOutputPath(replica, job, attempt);
+      return path === null ? [] : { attempt, path };
+    }),
   };
 }
 

@@ -2,13 +2,16 @@
  * Says in words what a job waits for, and why it can't go on if that will never happen by itself.
  * Such a job doesn't end: it starts once a user retries the job that is in its way.
  */
+import { orNull } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
+import { parseId } from '../../core/model/ids.js';
 import { hasLostWorker, isFinished, type Job } from '../model/job.js';
 import { JOB_DUE_MS_MAX } from '../model/limits.js';
 import { waitReasons, type WaitReason } from '../model/scheduling.js';
 import { wn } from '../../core/hints/commandLine.js';
 import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
+import { shownJob } from './findByName.js';
 import { DEFAULT_QUEUE, findJob, runnableJob, whyMisplaced, type LoadedJob } from './load.js';
 
 /** A summary names this many waits, and counts the others. */
@@ -24,8 +27,8 @@ export interface Obstacle {
 type JobWait = Extract<WaitReason, { readonly name: string }>;
 
 /** Null if the job can go on without a user's help, or has ended with a result that may count. */
-export function findObstacle(replica: Replica, name: string): Obstacle | null {
-  const found = findJob(replica, name);
+export function findObstacle(replica: Replica, { node }: LoadedJob): Obstacle | null {
+  const found = shownJob(replica, node);
   return found && new WaitExplainer(replica, replica.ports.clock.wallMs()).obstacle(found);
 }
 
@@ -133,7 +136,9 @@ export class WaitExplainer {
   private ownCause(job: Job, { for: kind, name }: JobWait): Obstacle | null {
     const other = this.find(name);
     if (other === null || (kind === 'job' && other.job.id !== job.after[name])) {
-      return { text: `${name} was deleted`, isCertain: true };
+      const renamed = orNull(() => shownJob(this.replica, parseId(job.after[name] ?? '')));
+      const text = renamed ? `${name} is now called ${renamed.job.name}` : `${name} was deleted`;
+      return { text, isCertain: true };
     }
     if (isFinished(other.job) && other.job.state !== 'succeeded') {
       const how = other.job.state === 'failed' ? 'has failed' : `was ${other.job.state}`;

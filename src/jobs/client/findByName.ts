@@ -1,34 +1,74 @@
 /** Finds the job that a user means by a name. */
 import { basename } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { stampLog } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { parentPath } from '../../tree/paths/names.js';
 import type { Replica } from '../../repo/replica.js';
 import { isFinished, JOBS_FOLDER } from '../model/job.js';
 import { findClearedKey } from './clearedKeys.js';
-import { findJob, JOB_EXTENSION, jobAt, type LoadedJob } from './load.js';
+import { findJob, JOB_EXTENSION, jobAt, submitterOf, type LoadedJob } from './load.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+
+/** A name, or a job that was read before. Such a job is followed even if another one takes its name. */
+export type JobRef = string | LoadedJob;
+
+/**
+ * Copies that haven't synced can submit one name, and then all but one of those jobs show with a suffix.
+ * In each of these copies, the typed name means its own job.
+ */
+export function ownJobOrName(replica: Replica, typed: string): JobRef {
+  const { view, author, device } = replica;
+  const isOwn = (node: NodeId): boolean => {
+    const { created, strong } = view.record(node);
+    // The copies of CI runners share a device, but each has its own log.
+    if (strong?.created == null) return created !== null && stampLog(created.at) === author.log;
+    return submitterOf(replica, node) === device;
+  };
+  const own = view.namedIn(JOBS_FOLDER, (nameInPath(typed) ?? typed) + JOB_EXTENSION).find(isOwn);
+  return (own === undefined ? null : shownJob(replica, own)) ?? typed;
+}
+
+function nameInPath(path: string): string | null {
+  const isPath = path.startsWith(`${JOBS_FOLDER}/`) && path.endsWith(JOB_EXTENSION);
+  return isPath ? basename(path, JOB_EXTENSION) : null;
+}
+
+/** The job under its present name. Null if it has left the folder. */
+export function shownJob(replica: Replica, node: NodeId): LoadedJob | null {
+  const entry = replica.view.entryOf(node);
+  if (entry === null || parentPath(entry.path) !== JOBS_FOLDER) return null;
+  // Two jobs with equal files show as one entry.
+  return jobAt(replica, { ...entry, node });
+}
 
 /**
  * Finds a job by its name, by the path of its file, or by its name without the random suffix.
  * Throws `not_found`, or `conflict` if several jobs that haven't ended fit.
  */
-export function findJobOrThrow(replica: Replica, name: string): LoadedJob {
-  const isPath = name.startsWith(`${JOBS_FOLDER}/`) && name.endsWith(JOB_EXTENSION);
-  const found = isPath
-    ? findJob(replica, basename(name, JOB_EXTENSION))
-    : (findJob(replica, name) ?? findJobByProgram(replica, name));
+export function findJobOrThrow(replica: Replica, ref: JobRef): LoadedJob {
+  const found = typeof ref === 'string' ? findNamed(replica, ref) : shownJob(replica, ref.node);
   if (found !== null) return found;
-  const cleared = findClearedKey(replica, isPath ? basename(name, JOB_EXTENSION) : name);
+  const name = typeof ref === 'string' ? ref : ref.job.name;
+  const cleared = findClearedKey(replica, nameInPath(name) ?? name);
   if (cleared !== null) {
     throw new WnError('not_found', `${name} has ended (${cleared.state}), and was cleared away`, {
       safe: 'nothing was changed',
       hint: 'its key stays used, so submit it with another key to run it again',
     });
   }
-  throw new WnError('not_found', `no job is called ${name}`, {
+  const message = typeof ref === 'string' ? `no job is called ${name}` : `${name} was deleted`;
+  throw new WnError('not_found', message, {
     safe: 'nothing was changed',
     hint: say`see all jobs: ${wn('job list')}`,
   });
+}
+
+function findNamed(replica: Replica, name: string): LoadedJob | null {
+  const inPath = nameInPath(name);
+  if (inPath !== null) return findJob(replica, inPath);
+  return findJob(replica, name) ?? findJobByProgram(replica, name);
 }
 
 /** The end of the file's name of a job that `randomJobName` has named. */

@@ -1,6 +1,6 @@
 /** What `wn purge` does for the jobs among its files. */
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
-import type { NodeId } from '../../core/model/ids.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
 import { sleep } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
@@ -13,7 +13,7 @@ import { cancelJob } from './cancel.js';
 import { hasJobEnded, jobNameOfNode, readJobField } from './load.js';
 import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
 import { isJobsFolder } from '../../tree/history/jobRecords.js';
-import { outputPath } from './logs.js';
+import { lastingNames, outputPath } from './logs.js';
 
 const POLL_MS = 250;
 
@@ -27,8 +27,15 @@ function isJob(replica: Replica, node: NodeId): boolean {
 /** The output, modules and inputs of the jobs among `nodes`, also if they were deleted or moved. */
 export function filesBesideJobs(replica: Replica, nodes: readonly NodeId[]): readonly NodeId[] {
   const { view, index, purges } = replica;
-  const jobs = nodes.filter((node) => isJob(replica, node)).map((node) => view.record(node));
-  const names = new Set(jobs.flatMap(({ created, placed }) => [created?.name, placed?.name]));
+  const namesOf = (node: NodeId): readonly (string | undefined)[] => {
+    const { created, placed } = view.record(node);
+    const { suffixed } = lastingNames({
+      name: created!.name.replace(/\.md$/, ''),
+      id: showId(node),
+    });
+    return [created!.name, placed?.name, `${suffixed}.md`];
+  };
+  const names = new Set(nodes.filter((node) => isJob(replica, node)).flatMap(namesOf));
   if (names.size === 0) return [];
   return index.nodes().filter((node) => {
     const { created } = view.record(node);

@@ -33,7 +33,7 @@ import {
 } from './program.js';
 import { hasOutputs, predecessorsOf } from './predecessors.js';
 import { clearedJobOf, findClearedKey } from './clearedKeys.js';
-import { findJobOrThrow, programWord } from './findByName.js';
+import { findJobOrThrow, ownJobOrName, programWord } from './findByName.js';
 import { findJob, jobPath } from './load.js';
 import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
 import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
@@ -215,7 +215,7 @@ export function dependenciesOf(replica: Replica, { after = [] }: JobSubmitFlags)
 /** The name and id of a job in `--after`. Nothing for a key whose job succeeded and was cleared. */
 function dependency(replica: Replica, name: string): readonly (readonly [string, string])[] {
   if (findClearedKey(replica, name)?.state === 'succeeded') return [];
-  const { job } = findJobOrThrow(replica, name);
+  const { job } = findJobOrThrow(replica, ownJobOrName(replica, name));
   return [[job.name, job.id]];
 }
 

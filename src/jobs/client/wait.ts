@@ -39,7 +39,7 @@ const RECHECK_MS = 500;
 export async function watchJob(
   context: Context,
   repository: Repository,
-  name: string,
+  watched: LoadedJob,
   warn: Warn,
   isDone: (found: LoadedJob, live: LiveWorkspace) => boolean | Promise<boolean>,
 ): Promise<LoadedJob> {
@@ -52,11 +52,12 @@ export async function watchJob(
   let giveUpMs = context.clock.monotonicMs() + OBSTACLE_WAIT_MS;
   try {
     for await (const found of live.changes(
-      () => findJobOrThrow(repository.replica, name),
+      () => findJobOrThrow(repository.replica, watched),
       options,
     )) {
       if (await isDone(found, live)) return found;
-      const obstacle = await live.read(() => findObstacle(repository.replica, name));
+      const { name } = found.job;
+      const obstacle = await live.read(() => findObstacle(repository.replica, found));
       const nowMs = context.clock.monotonicMs();
       if (obstacle?.isCertain === false && problems.isNew(name, obstacle.text))
         await warn(`${name} can’t go on for now: ${obstacle.text}`);
@@ -81,21 +82,21 @@ export async function watchJob(
 export async function waitForOutput(
   context: Context,
   repository: Repository,
-  name: string,
+  found: LoadedJob,
   attempt: number,
   warn: Warn,
 ): Promise<boolean> {
   const { replica } = repository;
   const isComplete = (): boolean =>
-    !isOutputIncomplete(replica, findJobOrThrow(replica, name), attempt);
-  return waitForArrival(context, repository, name, warn, isComplete);
+    !isOutputIncomplete(replica, findJobOrThrow(replica, found), attempt);
+  return waitForArrival(context, repository, found, warn, isComplete);
 }
 
 /** Syncs until something that an ended job has committed is here, or `OUTPUT_WAIT_MS` are over. */
 export async function waitForArrival(
   context: Context,
   repository: Repository,
-  name: string,
+  found: LoadedJob,
   warn: Warn,
   isHere: () => boolean,
 ): Promise<boolean> {
@@ -104,7 +105,7 @@ export async function waitForArrival(
   await watchJob(
     context,
     repository,
-    name,
+    found,
     warn,
     () => isHere() || context.clock.monotonicMs() >= untilMs,
   );
@@ -132,7 +133,7 @@ function noWorkerText(job: Job): UserText {
 export async function waitForJob(
   context: Context,
   repository: Repository,
-  name: string,
+  watched: LoadedJob,
   warn: Warn,
   { onChange }: JobWaitOptions,
 ): Promise<JobExitStatus> {
@@ -140,22 +141,24 @@ export async function waitForJob(
   const { clock } = context;
   let hintMs = clock.monotonicMs() + NO_WORKER_HINT_MS;
   const problems = new ProblemDeduplicator();
-  const ended = await watchJob(context, repository, name, warn, async (found) => {
+  const ended = await watchJob(context, repository, watched, warn, async (found) => {
     const { job, refusal } = found;
+    const { name } = job;
     await onChange(found);
     if (refusal === null) problems.clear(name);
     else if (problems.isNew(name, refusal)) await warn(`${name}: ${refusal}`);
     if (job.state !== 'queued') hintMs = Infinity;
     if (clock.monotonicMs() > hintMs) {
       hintMs = Infinity;
-      const { waits } = jobStatusByName(replica, name, clock.wallMs());
+      const { waits } = jobStatusByName(replica, found, clock.wallMs());
       const why = waits === undefined ? noWorkerText(job) : `queued (${waits})`;
       if (refusal === null) await warn(say`${name}: ${why}`);
     }
     return refusal === null && isFinished(job);
   });
   const { node, job } = ended;
-  const isWhole = await waitForOutput(context, repository, name, job.attempt, warn);
+  const { name } = job;
+  const isWhole = await waitForOutput(context, repository, ended, job.attempt, warn);
   await onChange(ended);
   if (!isWhole) {
     await warn(say`${name}: not all of its output is here yet: ${wn('job logs', [name])}`);

@@ -46,7 +46,7 @@ export function isSelfContained({ state, after, wake, script, isOrphaned, lost }
  * a deleted job of the same name may have left its file.
  */
 export function outputCharsAtStart(replica: Replica, job: Job): number {
-  return readOutput(replica, job.name, job.attempt + (shouldResumeLastAttempt(job) ? 0 : 1)).length;
+  return readOutput(replica, job, job.attempt + (shouldResumeLastAttempt(job) ? 0 : 1)).length;
 }
 
 /** True if a commit has changed the job's file after its creation. An offer doesn't carry that commit. */

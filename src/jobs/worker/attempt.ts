@@ -105,7 +105,7 @@ export class Attempt {
     this.claim = claimedJob.claim.claim;
     // A resumed script appends to the output of its earlier workers.
     const { replica } = worker.repository;
-    this.storedText = readOutput(replica, this.job.name, this.job.attempt);
+    this.storedText = readOutput(replica, this.job, this.job.attempt);
     this.output.add(Buffer.from(this.storedText));
     const env = { ...this.job.env, ...this.jobVariables() };
     let written: Promise<unknown> | undefined;

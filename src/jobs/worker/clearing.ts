@@ -13,7 +13,7 @@ import { committedSchema } from '../../tree/fields/committedSchema.js';
 import { parseDate } from '../../tree/fields/dates.js';
 import { clearedKeyWrites } from '../client/clearedKeys.js';
 import { hasJobStateChanged, loadJobs, readJobField, type LoadedJob } from '../client/load.js';
-import { outputPath } from '../client/logs.js';
+import { storedOutputPath } from '../client/logs.js';
 import { ATTACHMENT_KINDS, attachmentPath } from '../client/program.js';
 import { expectUnchanged } from '../client/transitions.js';
 import { isWasmPath } from '../engine/engine.js';
@@ -83,7 +83,10 @@ async function deleteJobs(
     replica.view.record(found.node).shown && !hasJobStateChanged(replica, found);
   const jobs = await live.read(() => expired.filter(isUnchanged));
   if (jobs.length === 0) return;
-  await deleteFiles(worker, jobs.flatMap(outputPaths));
+  await deleteFiles(
+    worker,
+    await live.read(() => jobs.flatMap((found) => outputPaths(replica, found))),
+  );
   const actions = await live.read(() => {
     const deletes = jobs.map(({ node }): StrongWrite => ({ action: 'delete', node }));
     const keys = jobs.flatMap((found) => clearedKeyWrites(replica, found));
@@ -112,8 +115,11 @@ async function deleteFiles(
   );
 }
 
-function outputPaths({ job }: LoadedJob): readonly string[] {
-  return Array.from({ length: job.attempt }, (_, before) => outputPath(job.name, before + 1));
+function outputPaths(replica: Replica, { job }: LoadedJob): readonly string[] {
+  return Array.from(
+    { length: job.attempt },
+    (_, before) => storedOutputPath(replica, job, before + 1) ?? [],
+  ).flat();
 }
 
 function modulePaths({ job }: LoadedJob): readonly string[] {
