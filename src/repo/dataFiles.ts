@@ -240,6 +240,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
         'the last move of the followed tag that was written, and how that ended',
       'command-times': 'when the commands of workers ran in this folder',
       'job-folders': 'the temporary folder in which a worker last ran a job at a state',
+      'own-builds.json': 'the ids of the last jobs with outputs that this copy has submitted',
       'pins/': 'the large files of commits that running processes are about to make',
       'split-changes': 'where a change of several commits begins, while it is written',
       'spare.bin': 'space that `wn` frees when other programs have filled the disk',
