@@ -33,6 +33,7 @@ import type {
 } from '../../src/sync/session/store.js';
 import type { SyncOptions } from '../../src/sync/syncOptions.js';
 import type { Borrower } from '../borrowedCopy.js';
+import { nodeDeflate } from '../../src/node/deflate.js';
 
 /** The commits with which all stand-ins begin. */
 export interface Start {
@@ -142,6 +143,7 @@ export class StandIn {
 }
 
 class HeadsOnlyStore implements SyncStore {
+  readonly deflate = nodeDeflate;
   readonly workspace: WorkspaceId;
   received = 0;
   last: CommitId | null = null;
