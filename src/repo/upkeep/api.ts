@@ -24,7 +24,7 @@ export {
   oldVersionsNotHere,
   wholeVersionsOf,
   omittedContents,
-  replacedChunksHere,
+  similarChunksHere,
   strongBlobWrites,
 } from './largeFiles.js';
 export { longMessageAdvice, refuseLongMessages, shortenLongMessages } from '../longMessages.js';

@@ -7,12 +7,14 @@ import { unlessDamaged } from '../../core/errors.js';
 import { CHUNK_BYTES_MAX, LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { roomFor, type Room } from '../../core/model/room.js';
-import type { BlobRef, Blobs } from '../blobs/blobs.js';
+import type { BlobRef } from '../blobs/blobs.js';
 import { currentBlobRefs } from '../blobs/wanted.js';
 import { settingOf } from '../config/setting.js';
 import { key } from '../index/tables.js';
 import type { Replica } from '../replica.js';
 import { bodyChangesByNode } from './largeFiles.js';
+import type { CheckedChunk } from '../blobs/transfer.js';
+import { ShrinkTrials } from './shrinkTrials.js';
 
 /** More chunks of small files than this count as large data. */
 const FEW_CHUNKS_MAX = 16;
@@ -20,7 +22,6 @@ const FEW_CHUNKS_MAX = 16;
 const OVERHEAD_FACTOR = 1.01;
 /** A plan is made again once this much space was freed. */
 const FREED_BYTES_MIN = LARGE_FILE_BYTES;
-const SAMPLED_CHUNKS_MAX = 8;
 
 /** What a copy does without, for lack of room. */
 export interface DeclinedChunks {
@@ -35,8 +36,6 @@ interface MissingVersion {
   readonly isCurrent: boolean;
   readonly hashes: readonly string[];
   readonly bytesPerChunk: number;
-  /** The share of those bytes that compression probably leaves. */
-  readonly storedShare: number;
 }
 
 const planners = new WeakMap<Replica, ChunkPlanner>();
@@ -46,12 +45,17 @@ export function chunkPlanOf(replica: Replica): ChunkPlan | null {
   return getOrInsert(planners, replica, () => new ChunkPlanner(replica)).plan();
 }
 
-/** A copy with files has each content twice. */
-function spacePerByte(hasFiles: boolean, storedShare = 1): number {
-  return OVERHEAD_FACTOR * (storedShare + (hasFiles ? 1 : 0));
+/** Leaves out the chunks that an anchor has only tried, and has no use for. */
+export function withoutFailedTrials(
+  replica: Replica,
+  chunks: readonly CheckedChunk[],
+): readonly CheckedChunk[] {
+  const trials = planners.get(replica)?.trials;
+  return chunks.filter((chunk) => trials?.note(chunk) ?? true);
 }
 
 class ChunkPlanner {
+  readonly trials = new ShrinkTrials();
   /** An upper bound for the missing bytes, and `notedBytes` of that moment. */
   private bound: { readonly bytes: number; readonly notedBytes: number } | null = null;
   private indexState = '';
@@ -69,12 +73,17 @@ class ChunkPlanner {
       return null;
     }
     const room = ports.room.read();
+    // A copy with files stores each content twice.
     const hasFiles = ports.isBare !== true && settingOf(config, 'receive.materialise');
+    const factor = OVERHEAD_FACTOR * (hasFiles ? 2 : 1);
     const { bound } = this;
     const bytesMax = bound === null ? Infinity : bound.bytes + notedBytes - bound.notedBytes;
-    if (bytesMax * spacePerByte(hasFiles) <= room.largeBytes) return (this.last = null);
+    if (bytesMax * factor <= room.largeBytes) {
+      this.trials.clear();
+      return (this.last = null);
+    }
     if (this.last?.holdsFor(room) !== true) {
-      this.last = new ChunkPlan(this.replica, room, hasFiles);
+      this.last = new ChunkPlan(this.replica, room, factor, this.trials);
       this.bound = { bytes: this.last.missingBytes, notedBytes };
     }
     return this.last.declined.samples.length === 0 ? null : this.last;
@@ -94,10 +103,11 @@ class ChunkPlan {
   constructor(
     private readonly replica: Replica,
     room: Room,
-    hasFiles: boolean,
+    factor: number,
+    private readonly trials: ShrinkTrials,
   ) {
     const { wanted, blobs } = replica;
-    const factor = spacePerByte(hasFiles);
+    trials.clear();
     this.changes = wanted.changes;
     this.leastRoomBytes = room.largeBytes;
     const missing = new Set(wanted.list(Infinity).filter((hash) => !blobs.holds(hash)));
@@ -113,19 +123,27 @@ class ChunkPlan {
     let missingBytes = small.length * CHUNK_BYTES_MAX + unlistedBytes;
     let usesLargeRoom = small.length > FEW_CHUNKS_MAX && fitting > 0;
     const samples: string[] = [];
-    for (const { ref, hashes, bytesPerChunk, storedShare } of versions) {
+    const tooLarge: { version: string; needed: readonly string[]; bytes: number }[] = [];
+    for (const { ref, hashes, bytesPerChunk } of versions) {
       const needed = hashes.filter((hash) => !chosen.has(hash));
       const bytes = needed.length * bytesPerChunk;
       missingBytes += bytes;
       if (needed[0] === undefined) continue;
-      const space = bytes * spacePerByte(hasFiles, storedShare);
-      if (usedBytes + space > roomFor(room, ref.size)) {
+      if (usedBytes + bytes * factor > roomFor(room, ref.size)) {
         samples.push(needed[0]);
+        // Any other copy needs the raw size for its working file anyway.
+        if (replica.ports.isBare === true) tooLarge.push({ version: ref.hash, needed, bytes });
         continue;
       }
-      usedBytes += space;
+      usedBytes += bytes * factor;
       usesLargeRoom ||= ref.size > LARGE_FILE_BYTES;
       for (const hash of needed) chosen.add(hash);
+    }
+    // A peer doesn't send the chunks that stand for the declined files.
+    const unsent = new Set([...samples, ...chosen]);
+    for (const { version, needed, bytes } of tooLarge) {
+      const rest = needed.filter((hash) => !unsent.has(hash) && !trials.open.has(hash));
+      usedBytes += trials.add(version, rest, bytes, room.largeBytes - usedBytes);
     }
     const { quotaBytes } = room;
     this.declined = { samples: samples.concat(small.slice(fitting)), quotaBytes };
@@ -142,6 +160,7 @@ class ChunkPlan {
     for (const hash of wanted.requested()) if (hashes.size < limit) hashes.add(hash);
     for (let at = this.next; at < this.chosen.length && hashes.size < limit; at++)
       if (!blobs.holds(this.chosen[at]!)) hashes.add(this.chosen[at]!);
+    for (const hash of this.trials.open.keys()) if (hashes.size < limit) hashes.add(hash);
     return [...hashes];
   }
 
@@ -155,7 +174,7 @@ class ChunkPlan {
     const isOvertaken = this.usesLargeRoom && largeBytes < 0;
     const hasMoreRoom = largeBytes >= this.leastRoomBytes + FREED_BYTES_MIN;
     const isSame = wanted.changes === this.changes && quotaBytes === this.declined.quotaBytes;
-    return isSame && !isCarriedOut && !isOvertaken && !hasMoreRoom;
+    return isSame && !this.trials.areDone && !isCarriedOut && !isOvertaken && !hasMoreRoom;
   }
 }
 
@@ -174,36 +193,15 @@ function missingVersions(replica: Replica, missing: ReadonlySet<string>) {
     const current = unlessDamaged(() => currentBlobRefs(fold.node(node))) ?? [];
     const changes = changesByNode?.get(node) ?? [];
     const all = changes.flatMap(({ ref }) => ref ?? []).concat(current);
-    let storedShare = 1;
     for (const ref of new Map(all.map((each) => [each.hash, each])).values()) {
       const chunks = blobs.chunksOf(ref) ?? [];
       if (chunks.length === 0) unlistedBytes += ref.size;
-      storedShare = storedShareOf(blobs, chunks) ?? storedShare;
       const hashes = [...new Set(chunks.filter((hash) => missing.has(hash)))];
       if (hashes.length === 0) continue;
       const isCurrent = current.some(({ hash }) => hash === ref.hash);
-      versions.push({
-        node,
-        ref,
-        isCurrent,
-        hashes,
-        bytesPerChunk: ref.size / chunks.length,
-        storedShare,
-      });
+      versions.push({ node, ref, isCurrent, hashes, bytesPerChunk: ref.size / chunks.length });
     }
   }
   versions.sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent) || a.ref.size - b.ref.size);
   return { versions, unlistedBytes };
-}
-
-/**
- * How far the stored chunks among these have shrunk, or null if none is here. It goes by whole chunks,
- * because only the sender knows whether the next version is a small delta.
- */
-function storedShareOf(blobs: Blobs, chunks: readonly string[]): number | null {
-  const here = chunks.filter((hash) => blobs.deltasOf(hash) !== null).slice(-SAMPLED_CHUNKS_MAX);
-  let [stored, raw] = [0, 0];
-  for (const hash of blobs.chains.endsOf(here))
-    [stored, raw] = [stored + blobs.storedSizeOf(hash), raw + blobs.sizeOf(hash)];
-  return raw === 0 ? null : stored / raw;
 }

@@ -6,6 +6,7 @@ import type { Json } from '../../commands/machine.js';
 import { inWorld } from '../load.js';
 import type { SimWorld } from '../world.js';
 import { followPurgeHint, found, hasNoise, invite, MB, noise, outputOf } from './support.js';
+import { Export } from '../../support/exports.js';
 
 async function twoWorkspaces(world: SimWorld, settings: object = {}) {
   const host = world.machine('a1');
@@ -49,6 +50,19 @@ describe('an anchor with too little room', () => {
       assert.ok(hasNoise(ann, 'videos/long.mp4', 13 * MB));
       assert.doesNotMatch(await ann.text('status'), /room/);
       await ann.ok('device', 'revoke', 'ben');
+    }));
+
+  it('counts the compressed size of an export against its quota', () =>
+    inWorld(async (world) => {
+      const { ann } = await twoWorkspaces(world, { quota: '4MB' });
+      const data = new Export(1, 5 * MB);
+      for (let day = 0; day < 4; day++) {
+        ann.write('export.csv', data.change());
+        await ann.ok('commit', '--force', '-m', 'export');
+        if (day >= 2) await ann.ok('sync');
+      }
+      const ben = await invite(world, ann, 'ben');
+      assert.ok(ben.read('export.csv') === data.bytes.toString());
     }));
 
   it('keeps the originals on every device when a purge with --ignore frees its space', () =>
