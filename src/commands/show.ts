@@ -356,6 +356,11 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const shown = node === null || path === null ? null : renderNode(folded, node, path);
     if (shown?.type === 'symlink') return void (await stdout.write(shown.target));
     const file = shown?.type === 'file' ? shown : blob && (await this.fetched(blob));
+    if (node === null && this.flags.at !== undefined) {
+      throw new WnError('not_found', `nothing was at ${this.what ?? '.'} in ${this.flags.at}`, {
+        hint: say`to see what was there: ${wn('list', { at: this.flags.at })}`,
+      });
+    }
     if (file === null) {
       throw new WnError('not_found', `not a file, or not all of it is here: ${this.what ?? '.'}`, {
         hint: say`${wn('show', [asTyped(this.what ?? '.')])} tells what is there; ${wn('sync')} fetches what is missing`,
