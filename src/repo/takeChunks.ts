@@ -7,13 +7,14 @@ import { hasFormsMark, markForms } from './config/configFiles.js';
 import type { Chunk } from './history/transfer.js';
 import { key } from './index/tables.js';
 import type { Replica } from './replica.js';
+import { withoutFailedTrials } from './upkeep/chunkPlan.js';
 
 /** See `Replica.takeBlobs`. */
 export async function takeChunks(replica: Replica, received: readonly Chunk[]): Promise<number> {
   let allRefused = 0;
   for (const { chunks, refused } of checkReceived(replica.blobs, received)) {
     allRefused += refused;
-    const kept = await replica.wanted.divert(chunks);
+    const kept = await replica.wanted.divert(withoutFailedTrials(replica, chunks));
     if (kept.length > 0) await storeChecked(replica, kept);
   }
   return allRefused;

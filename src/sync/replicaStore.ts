@@ -25,7 +25,7 @@ import {
   headsBeforeDamage,
   ingestAndHeal,
   PurgeFilter,
-  replacedChunksHere,
+  similarChunksHere,
   takeChunksAndHeal,
 } from '../repo/upkeep/api.js';
 import { erasureStateOf, isOrderLog, type ErasureState } from '../repo/purge/api.js';
@@ -248,8 +248,8 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return this.replica.blobs.deltasOf(hash) ?? 0;
   }
 
-  replacedBlobs(): readonly string[] {
-    return unlessDamaged(() => replacedChunksHere(this.replica)) ?? [];
+  similarBlobs(wanted: ReadonlySet<string>): readonly string[] {
+    return unlessDamaged(() => similarChunksHere(this.replica, wanted)) ?? [];
   }
 
   blobsSince(theirs: readonly AdvertisedLogHead[], strongAfter = 0): AsyncIterable<string> {

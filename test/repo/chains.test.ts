@@ -157,14 +157,24 @@ describe('versions of a file', function () {
     const data = new Export(5, 1_500_000);
     await commit(ann, data.bytes);
     await sync(bea, ann);
-    const newest = (await commitVersions(ann, data, 4)).slice(-1);
+    const versions = await commitVersions(ann, data, 4);
+    const newest = versions.slice(-1);
     for (const { replica } of [bea, cid]) {
+      // Such a copy skips old versions without asking a keeper.
+      Object.defineProperty(replica, 'isPartialCopy', { value: true });
       const oldVersionsUpToMs = ann.clock.wallMs() + 60_000;
       await replica.transact(() => replica.configure((old) => ({ ...old, oldVersionsUpToMs })));
     }
     const [returning, fresh] = [await sync(bea, ann), await sync(cid, ann)];
     assert.ok(returning < 40_000 && fresh < 600_000, `${returning} and ${fresh} bytes`);
     for (const device of [bea, cid]) assertReadable(device, newest);
+
+    const older = versions[1]!;
+    assert.ok([bea, cid].every(({ replica }) => !replica.view.holdsBlob(older.ref)));
+    const hashes = () => chunksOf(older).filter((hash) => !cid.replica.blobs.holds(hash));
+    const back = await cid.replica.wanted.requesting({ hashes }, () => sync(cid, ann));
+    assert.ok(back < 40_000, `${back} bytes for an older version`);
+    assertReadable(cid, [older]);
   });
 
   it('are stored in a short chain, whatever chain a peer sends, and never from a false form', async () => {

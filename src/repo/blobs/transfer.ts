@@ -5,6 +5,7 @@ import { DELTAS_MAX } from './chains.js';
 import type { ChunkStore } from './chunkStore.js';
 import { parseFormHead } from './forms.js';
 import { formForPeerOn } from './versionEncoder.js';
+import { getOrInsert, pushTo } from '../../core/collections.js';
 
 /** A few received bytes can stand for gigabytes, so they are decoded and stored in groups. */
 const GROUP_BYTES_MAX = 16 * 1024 * 1024;
@@ -20,12 +21,31 @@ export function formForPeer(
 ): Uint8Array | null {
   const stored = store.isForm(hash) ? store.readStored(hash) : null;
   if (!stored?.form) return null;
-  const isAtPeer = (base: string): boolean => bases?.has(base) ?? true;
-  if (stored.form.bases.every(isAtPeer)) return stored.bytes;
+  if (bases === null || stored.form.bases.every((base) => bases.has(base))) return stored.bytes;
   const bytes = store.read(hash);
-  const ancestors = bases?.size ? store.chains.endsOf(stored.form.bases, isAtPeer) : [];
-  const chunk = bytes && formForPeerOn(store, { hash, bytes }, ancestors.filter(isAtPeer));
+  const chunk = bytes && formForPeerOn(store, { hash, bytes }, relativesAmong(store, hash, bases));
   return chunk?.isForm ? chunk.bytes : null;
+}
+
+/** For the bases of a request: by the start of a chain, those that depend on it. */
+const descendants = new WeakMap<ReadonlySet<string>, ReadonlyMap<string, readonly string[]>>();
+
+/** The chunks on which this one depends, or else those whose chains have the same start. */
+function relativesAmong(
+  { chains }: ChunkStore,
+  hash: string,
+  bases: ReadonlySet<string>,
+): readonly string[] {
+  if (bases.size === 0) return [];
+  const isAtPeer = (each: string): boolean => each !== hash && bases.has(each);
+  const ends = chains.endsOf([hash], isAtPeer);
+  if (ends.some(isAtPeer)) return ends.filter(isAtPeer);
+  const byStart = getOrInsert(descendants, bases, () => {
+    const found = new Map<string, string[]>();
+    for (const base of bases) for (const start of chains.endsOf([base])) pushTo(found, start, base);
+    return found;
+  });
+  return ends.flatMap((start) => byStart.get(start) ?? []);
 }
 
 /** A received chunk that matches its hash. */

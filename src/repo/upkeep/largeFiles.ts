@@ -85,16 +85,30 @@ export function wholeVersionsOf(replica: ReplicaState, node: NodeId): readonly B
 }
 
 /**
- * For each large file that is about to change, the chunks that its newest version here has and the
- * next one lacks. A peer can make deltas on them, which saves the versions in between.
+ * For each version of a large file that lacks some of `wanted`: the chunks that only the nearest
+ * version here has. A peer can make deltas on them, which saves the versions in between.
  */
-export function replacedChunksHere(replica: ReplicaState): readonly string[] {
-  const { blobs, fold, tables, view } = replica;
-  const nodes = replica.dirtyNodes().filter((node) => tables.has(key.largeFile(node)));
-  return [...bodyChangesByNode(replica, nodes)].flatMap(([node, changes]) => {
-    const coming = new Set(chunkHashesOfBlobs(blobs, currentBlobRefs(fold.node(node))));
-    const here = changes.flatMap(({ ref }) => ref ?? []).findLast((ref) => view.holdsBlob(ref));
-    return [...chunkHashesOfBlobs(blobs, here ? [here] : [])].filter((hash) => !coming.has(hash));
+export function similarChunksHere(
+  replica: ReplicaState,
+  wanted: ReadonlySet<string>,
+): readonly string[] {
+  const { blobs, tables, view } = replica;
+  // Unless a command asks for an old version, only the files that are about to change lack chunks.
+  const nodes =
+    replica.wanted.requested().next().done === true
+      ? replica.dirtyNodes().filter((node) => tables.has(key.largeFile(node)))
+      : tables.suffixes(key.table('largeFile'));
+  const chunksOf = (ref?: BlobRef): readonly string[] => [
+    ...chunkHashesOfBlobs(blobs, ref ? [ref] : []),
+  ];
+  const isHere = (ref: BlobRef): boolean => view.holdsBlob(ref);
+  return [...bodyChangesByNode(replica, nodes).values()].flatMap((changes) => {
+    const refs = changes.flatMap(({ ref }) => ref ?? []);
+    const at = refs.findLastIndex((ref) => chunksOf(ref).some((hash) => wanted.has(hash)));
+    if (at === -1) return [];
+    const coming = new Set(chunksOf(refs[at]));
+    const nearest = refs.slice(0, at).findLast(isHere) ?? refs.slice(at).find(isHere);
+    return chunksOf(nearest).filter((hash) => !coming.has(hash));
   });
 }
 

@@ -24,7 +24,7 @@ interface UnstoredDelta {
 export class DeltaRetries {
   private readonly unstored = new Map<string, UnstoredDelta>();
 
-  constructor(private readonly store: Pick<SyncStoreQueries, 'holdsBlob' | 'replacedBlobs'>) {}
+  constructor(private readonly store: Pick<SyncStoreQueries, 'holdsBlob' | 'similarBlobs'>) {}
 
   get size(): number {
     return this.unstored.size;
@@ -60,7 +60,7 @@ export class DeltaRetries {
     const hashes = new Set(triedOnce.slice(0, RETRIES_PER_PAGE));
     const named = [...hashes].flatMap((hash) => unstored.get(hash)!.bases);
     const usable = named.filter((base) => hashes.has(base) || store.holdsBlob(base));
-    const bases = new Set([...usable, ...(store.replacedBlobs?.() ?? [])]);
+    const bases = new Set([...usable, ...(store.similarBlobs?.(hashes) ?? [])]);
     return { hashes: [...hashes], bases: [...bases].slice(0, SYNC_WANTS_PER_PAGE) };
   }
 

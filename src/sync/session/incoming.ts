@@ -39,7 +39,7 @@ export interface IncomingConfig {
     | 'blobsThatFit'
     | 'pendingCommits'
     | 'holdsBlob'
-    | 'replacedBlobs'
+    | 'similarBlobs'
   >;
   readonly room?: RoomNotices;
   /** Set if chunks may be left to other exchanges. */

@@ -144,8 +144,8 @@ export interface SyncStoreQueries {
   readForm?(hash: string, bases: ReadonlySet<string> | null): Uint8Array | null;
   /** The length of a stored chunk's chain. It is above that of each of its bases. */
   deltasOfBlob?(hash: string): number;
-  /** Stored chunks that the wanted ones replace, and that a peer may use as bases. */
-  replacedBlobs?(): readonly string[];
+  /** Stored chunks of the files that lack `wanted`, which a peer may use as bases. */
+  similarBlobs?(wanted: ReadonlySet<string>): readonly string[];
   holdsBlob(hash: string): boolean;
   /** True for a peer that gets all chunks from the other anchors, too. */
   isAnchor?(peer: DeviceId): boolean;
