@@ -10,11 +10,13 @@ import { startOfflineCopy } from './data/offlineCopy.js';
 import { watchSignOut } from './data/signOut.js';
 import { watchStorage } from './data/storageWarnings.js';
 import { loadMarkdownRenderer } from './markdown/markdown.js';
+import { ignoreSecondClicks } from './parts/doubleClick.js';
 import './style/page.css';
 
 startOfflineCopy();
 watchStorage();
 watchSignOut();
+ignoreSecondClicks();
 render(<App />, document.getElementById('page')!);
 connectEventStream();
 installPage();

@@ -23,16 +23,21 @@ export function refuseOffline(need: string): boolean {
   return true;
 }
 
+/** While the server is slow, a button stays on the screen, and people press it again. */
+const runningRequests = new Set<string>();
+
 /**
  * Posts `body`, then reloads the data that `changes` names. On failure, shows the error and returns
- * null.
+ * null. Also returns null, and does nothing, while the same request is running.
  */
 export async function postAndRefresh<T>(
   path: string,
   body: object,
   changes: BoardEvent | 'everything',
 ): Promise<T | null> {
-  if (refuseOffline('That needs a connection')) return null;
+  const request = JSON.stringify([path, body]);
+  if (runningRequests.has(request) || refuseOffline('That needs a connection')) return null;
+  runningRequests.add(request);
   try {
     const answer = await fetchApi<T>(path, body);
     await reloadAffectedQueries(changes);
@@ -40,6 +45,8 @@ export async function postAndRefresh<T>(
   } catch (error) {
     notifyError(error);
     return null;
+  } finally {
+    runningRequests.delete(request);
   }
 }
 
