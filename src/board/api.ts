@@ -28,7 +28,7 @@
  * | GET changes/COMMIT/files/ID   |                        | TextDifferences        |
  * | POST changes/COMMIT/undo      | {files?}               | UndoChangeResult       |
  * | GET deleted                   |                        | DeletedFileList        |
- * | POST deleted/ID/restore       | {}                     | {}                     |
+ * | POST deleted/ID/restore       | {}                     | LinkedFile             |
  * | GET conflicts                 |                        | ConflictList           |
  * | POST conflicts/ID             | ResolveConflictRequest | UndoableResult         |
  * | GET work                      |                        | ClaimsAndJobs          |

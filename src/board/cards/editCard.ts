@@ -2,6 +2,7 @@
  * Changes cards. An edit names the version that its author saw, and is merged with everything that
  * came since. Nothing is overwritten: if two people changed the same place, it becomes a conflict.
  */
+import { posix } from 'node:path';
 import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
@@ -142,7 +143,10 @@ export async function createCard(
   const { path, body } =
     !isNote && hasRuleForNames(work.schemaInForce(), where)
       ? newTaskFile(replica, work, { title: line, body: '', priority: undefined, blockedBy: [] })
-      : { path: freePath(repository, where, name.replace(/[-. ]$/, '')), body: `# ${line}\n` };
+      : {
+          path: freePath(repository, joinPath(where, `${name.replace(/[-. ]$/, '')}.md`)),
+          body: `# ${line}\n`,
+        };
   const assignments = toAssignments(set).map(({ key, text }) => `${key}=${text}`);
   const made = { path, folder: false, type: null, assignments, body, message: null };
   const outcome = await createWorknode(work, made, by);
@@ -187,9 +191,11 @@ function noteName(title: string): string {
 }
 
 /** Adds a number to a name that is taken. */
-function freePath({ replica, work }: Repository, folder: string, name: string): string {
+export function freePath({ replica, work }: Repository, wanted: string): string {
+  const ending = posix.extname(wanted);
+  const stem = wanted.slice(0, wanted.length - ending.length);
   for (let number = 1; ; number++) {
-    const path = joinPath(folder, `${name}${number === 1 ? '' : `-${number}`}.md`);
+    const path = number === 1 ? wanted : `${stem}-${number}${ending}`;
     if (replica.view.entry(path) === null && work.dir.stat(path) === null) return path;
   }
 }

@@ -1,9 +1,9 @@
 /** Saves changes that may have waited in a browser for days, and that may arrive more than once. */
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { reviveFiles } from '../../tree/versions/deleted.js';
 import { NEW_CARD_PREFIX } from '../common/editVersion.js';
 import { fileIsGone, parseFileId } from './card.js';
+import { reviveFile } from './deleted.js';
 import { createCard, editCard, type CreatedCard } from './editCard.js';
 import type { BoardSession } from './session.js';
 import type { CardEdit, NewCard } from './types.js';
@@ -45,14 +45,14 @@ export function isDeletedFile({ view, purges }: Replica, node: NodeId): boolean 
  * Returns true if the file was deleted. Throws `not_found` if it was purged.
  */
 export async function reviveIfDeleted(session: BoardSession, id: string): Promise<boolean> {
-  const { replica, own } = session.repository;
+  const { replica } = session.repository;
   const node = parseFileId(id);
   const isThere = (): boolean => replica.view.entryOf(node) !== null;
   if (await session.live.read(isThere)) return false;
   return session.commitRevival(async () => {
     if (isThere()) return false;
     if (!isDeletedFile(replica, node)) throw fileIsGone();
-    await reviveFiles(own, [node], null);
+    await reviveFile(session.repository, node);
     return true;
   });
 }

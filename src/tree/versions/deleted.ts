@@ -64,14 +64,22 @@ export async function reviveFiles(
   nodes: readonly NodeId[],
   message: string | null,
 ): Promise<CommitOutcome> {
-  for (const node of nodes) checkRevivable(work, node);
+  for (const node of nodes) {
+    const { path } = revivableDeletion(work.replica, node);
+    if (work.replica.view.entry(path) !== null)
+      throw new WnError('exists', `another file is called ${path} now`, {
+        safe: 'nothing was changed',
+        hint: 'rename that file first',
+      });
+  }
   return work.change(message, (draft) => {
     for (const node of nodes) draft.add({ op: 'revive', node });
   });
 }
 
-function checkRevivable(work: WorkCopy, node: NodeId): void {
-  const deletion = deletionOf(work.replica, node);
+/** Throws `not_found` if the file isn't deleted, and `invalid` if a strong commit deleted it. */
+export function revivableDeletion(replica: Replica, node: NodeId): Deletion {
+  const deletion = deletionOf(replica, node);
   if (deletion === undefined)
     throw new WnError('not_found', 'this file isn’t deleted', {
       hint: 'somebody may have restored it',
@@ -80,9 +88,5 @@ function checkRevivable(work: WorkCopy, node: NodeId): void {
     throw new WnError('invalid', `a strong commit deleted ${deletion.path}`, {
       hint: say`to bring it back as a new file: ${wn('restore', [asTyped('PATH')])}`,
     });
-  if (work.replica.view.entry(deletion.path) !== null)
-    throw new WnError('exists', `another file is called ${deletion.path} now`, {
-      safe: 'nothing was changed',
-      hint: 'rename that file first',
-    });
+  return deletion;
 }

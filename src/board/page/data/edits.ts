@@ -114,7 +114,7 @@ async function sendPendingEdits(): Promise<void> {
       if (isRecent || isAlone) showResult(next, saved);
       else waitedAndSent += 1;
       if (saved.wasDeleted) {
-        const text = `Somebody had deleted “${next.title}”. Your change has brought it back.`;
+        const text = `Somebody had deleted “${next.title}”. Your change has brought it back, as ${saved.path}.`;
         notify({ text, isError: true });
       }
     }

@@ -1,9 +1,9 @@
 /** The deleted files, each with a button that restores it. Loads them when the list is opened. */
 import { useState } from 'preact/hooks';
 
-import type { DeletedFileList } from '../../api.js';
-import { fetchApi } from '../data/connection.js';
-import { notify, notifyError } from '../data/notices.js';
+import type { DeletedFileList, LinkedFile } from '../../api.js';
+import { postAndRefresh } from '../data/actions.js';
+import { notify } from '../data/notices.js';
 import { concernsFiles, useQuery } from '../data/query.js';
 import { showTimeAgo } from '../parts/time.js';
 import { useNow } from '../parts/useNow.js';
@@ -18,17 +18,18 @@ export function DeletedFiles({ mayRestore }: { mayRestore: boolean }) {
   );
 }
 
+async function restore(id: string, path: string): Promise<void> {
+  const restored = await postAndRefresh<LinkedFile>(`deleted/${id}/restore`, {}, { cards: [id] });
+  if (restored === null) return;
+  const renamed = restored.path === path ? '' : ` as ${restored.path}, because its name is taken`;
+  notify({ text: `${path} is back${renamed}.` });
+}
+
 function List({ mayRestore }: { mayRestore: boolean }) {
   const nowMs = useNow();
   const { data, refusal } = useQuery<DeletedFileList>('deleted', concernsFiles);
   if (data === undefined) return <p>{refusal?.message}</p>;
   if (data.total === 0) return <p class="soft">No file is deleted.</p>;
-  const restore = (id: string, path: string): void => {
-    fetchApi(`deleted/${id}/restore`, {}).then(
-      () => notify({ text: `${path} is back.` }),
-      notifyError,
-    );
-  };
   return (
     <ul>
       {data.files.map(({ id, path, deletedAt }) => (
@@ -38,7 +39,11 @@ function List({ mayRestore }: { mayRestore: boolean }) {
             {showTimeAgo(deletedAt, nowMs)}
           </time>
           {mayRestore && (
-            <button type="button" aria-label={`Restore ${path}`} onClick={() => restore(id, path)}>
+            <button
+              type="button"
+              aria-label={`Restore ${path}`}
+              onClick={() => void restore(id, path)}
+            >
               Restore
             </button>
           )}
