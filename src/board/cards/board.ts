@@ -22,9 +22,14 @@ import type { Author, Board, CardSummary, Json } from './types.js';
 const STAGES =
   /^(?:(backlog|ideas?|draft|inbox)|(to.?do|open|ready|new)|(doing|in.progress)|(.*review|blocked|waiting)|(done|closed|cancell?ed))$/i;
 
-/** A file is a card if it has the field `status`, or `wn.yaml` declares that for the file. */
-export function isTask(schema: Schema, { entry: { path }, hasStatus }: FileSummary): boolean {
-  return hasStatus || (supportsFields(path) && schema.fieldOf(path, null, STATUS) !== null);
+/**
+ * A file is a card if it has the field `status`. Under rules like those of Backlog.md, any field
+ * will do. The pattern of a type isn't enough, because `*.md` also matches notes and `AGENTS.md`.
+ */
+export function isTask(schema: Schema, { entry, fields, hasStatus }: FileSummary): boolean {
+  if (hasStatus || Object.keys(fields).length === 0) return hasStatus;
+  const { open, done } = schema.taskRulesOf(entry.path);
+  return open === 'any' || done === 'any';
 }
 
 /** Loads the cards that match `filter`, in one column for each value of the field `by`. */
@@ -57,10 +62,12 @@ function layOut(
   files: readonly FileSummary[],
   by: string,
 ): { readonly all: readonly FileSummary[]; readonly board: Board } {
+  const isDeclaredForOthers = (path: string): boolean =>
+    schema.fieldOf(path, null, by) !== null && schema.fieldOf(path, null, STATUS) === null;
   const hasOwnColumns = (file: FileSummary): boolean =>
     !SHARED_WITH_NOTES.includes(by) &&
     supportsFields(file.entry.path) &&
-    (valuesOf(file, by).length > 0 || schema.fieldOf(file.entry.path, null, by) !== null);
+    (valuesOf(file, by).length > 0 || isDeclaredForOthers(file.entry.path));
   const all = files.filter((file) => isTask(schema, file) || hasOwnColumns(file));
   const inUse = SHARED_WITH_NOTES.filter((name) =>
     all.some((file) => valuesOf(file, name).length > 0),

@@ -16,6 +16,7 @@ import {
   whyDeleteIgnored,
   whyWriteIgnored,
 } from '../../tree/fields/owned.js';
+import { STATUS } from '../../tree/fields/taskRules.js';
 import { joinPath, parentPath } from '../../tree/paths/names.js';
 import { newTaskFile, placeOfNewTasks } from '../../tree/tasks/newTask.js';
 import { bodyText } from '../../tree/text/readFile.js';
@@ -147,12 +148,19 @@ export async function createCard(
           path: freePath(repository, joinPath(where, `${name.replace(/[-. ]$/, '')}.md`)),
           body: `# ${line}\n`,
         };
-  const assignments = toAssignments(set).map(({ key, text }) => `${key}=${text}`);
+  const values = isNote ? { ...withoutTaskDefaults(work.schemaInForce(), path), ...set } : set;
+  const assignments = toAssignments(values).map(({ key, text }) => `${key}=${text}`);
   const made = { path, folder: false, type: null, assignments, body, message: null };
   const outcome = await createWorknode(work, made, by);
   const entry = replica.view.entry(path);
   const id = entry === null ? '' : showId(entry.node);
   return { id, commit: commitIdOrNull(outcome) };
+}
+
+/** A default status would turn a new note into a task. */
+function withoutTaskDefaults(schema: Schema, path: string): Readonly<Record<string, null>> {
+  if (schema.fieldOf(path, null, STATUS) === null) return {};
+  return Object.fromEntries([...schema.defaultsOf(path, null).keys()].map((key) => [key, null]));
 }
 
 /** True if a task in this folder needs an id or a certain name, as for Backlog.md. */
@@ -164,8 +172,7 @@ function hasRuleForNames(schema: Schema, where: string): boolean {
 /** The folder with most cards, of those in which this device may create files. */
 function usualFolder({ replica, work }: Repository, files: readonly FileSummary[]): string {
   const schema = work.schemaInForce();
-  // A pattern such as `*.md` also matches the instructions for agents in `.agents`.
-  const cards = files.filter((one) => isTask(schema, one) && !/(?:^|\/)\./.test(one.entry.path));
+  const cards = files.filter((one) => isTask(schema, one));
   const byFolder = groupBy(cards, ({ entry }) => parentPath(entry.path));
   const { type, folder: declared } = placeOfNewTasks(schema);
   const place = declared.replace(/\/$/, '');

@@ -30,7 +30,7 @@ export function groupableFieldNames(fields: readonly FieldInfo[]): readonly stri
 
 /**
  * The declared fields of a file, then those that only the file has.
- * A task without a schema also gets a due date and an owner.
+ * A task also gets a due date and an owner.
  */
 export function formFields(
   schema: Schema,
@@ -50,10 +50,10 @@ export function formFields(
       return { name, kind, values: name === STATUS ? STATUSES : null };
     });
   const form = [...declared, ...others];
-  if (declared.length > 0 || !fields.has(STATUS)) return form;
-  if (!DUE_FIELDS.some((name) => fields.has(name)))
+  if (!fields.has(STATUS)) return form;
+  if (!form.some(({ name }) => DUE_FIELDS.includes(name)))
     form.push({ name: 'due', kind: 'date', values: null });
-  if (!OWNER_FIELDS.some((name) => fields.has(name)))
+  if (!form.some(({ name }) => OWNER_FIELDS.includes(name)))
     form.push({ name: 'owner', kind: 'register', values: null });
   return form;
 }

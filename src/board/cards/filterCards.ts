@@ -7,7 +7,7 @@ import {
   type Query,
   type QueryItem,
 } from '../../tree/query/query.js';
-import { typedWords } from '../common/search.js';
+import { asksForReady, typedWords } from '../common/search.js';
 import type { FileSummary } from './fileSummary.js';
 import { allWordsMatcher } from './searchWords.js';
 import type { Board } from './types.js';
@@ -43,8 +43,10 @@ export function filterCards(
     const hasAllWords = allWordsMatcher(typedWords(typed));
     return (card) => hasAllWords(card.file.words, card.otherWords);
   };
-  const hasWords = byWords(text);
   const query = queryOrError(text);
+  // A card that only mentions “ready” or “already” must not look as if it could start.
+  const isAboutReady = asksForReady(text) && (OPERATOR.test(text) || !(query instanceof WnError));
+  const hasWords = isAboutReady ? () => false : byWords(text);
   const matches = (card: FilterableCard): boolean =>
     !(query instanceof WnError) && matchesQuery(query, card.queryable(), nowMs);
   // `blocked` is a query, and also a word that a title may have.
@@ -52,7 +54,9 @@ export function filterCards(
     return { found: cards.filter((card) => hasWords(card) || matches(card)) };
 
   const parts = text.match(/(?:"[^"]*"|\S)+/g) ?? [];
-  const terms = parts.map((part) => (OPERATOR.test(part) ? orNull(() => parseQuery(part)) : null));
+  const terms = parts.map((part) =>
+    OPERATOR.test(part) || asksForReady(part) ? orNull(() => parseQuery(part)) : null,
+  );
   const hasOthers = byWords(parts.filter((_, at) => terms[at] === null).join(' '));
   const matchesMixed = (card: FilterableCard): boolean =>
     hasOthers(card) &&

@@ -63,3 +63,8 @@ export function excerptOf(body: string, sought: readonly string[]): readonly Exc
   });
   return from > 0 ? [{ text: '…', isMarked: false }, ...parts] : parts;
 }
+
+/** True if a filter has the word `ready` outside of quotes, which means the tasks of `wn ready`. */
+export function asksForReady(filter: string): boolean {
+  return /(?:^|[\s(])ready(?:$|[\s)])/i.test(filter.replace(/"[^"]*"/g, '""'));
+}

@@ -2,7 +2,7 @@
 import type * as api from '../../api.js';
 import { sortFolderItems } from '../../common/folderOrder.js';
 import { LinkResolver } from '../../common/links.js';
-import { bestHits, excerptOf, foldText, typedWords } from '../../common/search.js';
+import { asksForReady, bestHits, excerptOf, foldText, typedWords } from '../../common/search.js';
 import { fillColumns, SHARED_WITH_NOTES, valuesOf, wordsOf } from '../../common/fields.js';
 import type { WorkspaceCopy } from './workspaceCopy.js';
 
@@ -91,6 +91,7 @@ export class CopyAnswers {
         sought.every((word) => words.includes(word));
       if (part === 'blocked') return (file) => file.summary.blocked ?? hasWords(file);
       if (part === 'conflicted') return (file) => file.summary.conflict ?? hasWords(file);
+      if (asksForReady(part)) return () => false;
       if (name === undefined) return hasWords;
       const wanted = foldText(value.replaceAll('"', ''));
       const matches = (item: api.Json): boolean =>
