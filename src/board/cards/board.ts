@@ -14,23 +14,14 @@ import { foldText } from '../common/search.js';
 import { fillColumns, ORDER_FIELD, SHARED_WITH_NOTES, valuesOf } from '../common/fields.js';
 import { claimOwners } from './cardClaims.js';
 import { declaredFields, groupableFieldNames } from './fieldInfo.js';
-import type { FileSummary } from './fileSummary.js';
+import { FieldLinks } from './fieldLinks.js';
+import { isTask, type FileSummary } from './fileSummary.js';
 import { filterCards, type FilterableCard } from './filterCards.js';
 import type { Author, Board, CardSummary, Json } from './types.js';
 
 /** Usual statuses in the order of work, for a workspace whose `wn.yaml` doesn't give one. */
 const STAGES =
   /^(?:(backlog|ideas?|draft|inbox)|(to.?do|open|ready|new)|(doing|in.progress)|(.*review|blocked|waiting)|(done|closed|cancell?ed))$/i;
-
-/**
- * A file is a card if it has the field `status`. Under rules like those of Backlog.md, any field
- * will do. The pattern of a type isn't enough, because `*.md` also matches notes and `AGENTS.md`.
- */
-export function isTask(schema: Schema, { entry, fields, hasStatus }: FileSummary): boolean {
-  if (hasStatus || Object.keys(fields).length === 0) return hasStatus;
-  const { open, done } = schema.taskRulesOf(entry.path);
-  return open === 'any' || done === 'any';
-}
 
 /** Loads the cards that match `filter`, in one column for each value of the field `by`. */
 export function loadBoard(
@@ -106,6 +97,7 @@ function stageOf(status: Json): number {
 /** Adds to a file's summary what depends on other files, on claims and on `wn.yaml`. */
 export class CardReader {
   private readonly readiness: TaskReadiness;
+  private readonly links: FieldLinks;
   private readonly owners: ReadonlyMap<NodeId, Author>;
   private readonly conflicts = new Map<NodeId, Conflict[]>();
 
@@ -114,6 +106,7 @@ export class CardReader {
     readonly schema: Schema,
   ) {
     this.readiness = new TaskReadiness(replica, schema);
+    this.links = new FieldLinks(replica, schema, this.readiness.references);
     this.owners = claimOwners(replica);
     for (const conflict of listConflicts(replica)) {
       for (const { node } of [conflict, ...(conflict.kind === 'name' ? conflict.others : [])])
@@ -142,6 +135,7 @@ export class CardReader {
     const isDone =
       typeof status === 'string' && isAmong(status, this.schema.taskRulesOf(entry.path).done);
     const urgency = this.urgencyOf(file);
+    const brokenLinks = this.links.brokenIn(file);
     return {
       id: showId(entry.node),
       path: entry.path,
@@ -153,6 +147,7 @@ export class CardReader {
       ...(claimedBy !== undefined && { claimedBy }),
       ...(this.conflicts.has(entry.node) && { conflict: true }),
       ...(item.mayBeBlocked(fields) && item.blocked && { blocked: true }),
+      ...(Object.keys(brokenLinks).length > 0 && { brokenLinks }),
       ...(isDone && { done: true }),
       ...(isBroken && { broken: true }),
     };

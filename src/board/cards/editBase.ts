@@ -1,6 +1,8 @@
 /** Works out the version of a card that the author of an edit saw. */
 import { isDeepStrictEqual } from 'node:util';
 import { orNull, WnError } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { unpackKnownBase } from '../../tree/commit/editBody.js';
 import { applyAssignments, parseValue, type Assignment } from '../../tree/fields/assignments.js';
@@ -15,6 +17,17 @@ import type { CardEdit, Json } from './types.js';
 export interface EditBase extends BaseVersion {
   /** True if the edit builds on changes of the same part that weren't saved when it was made. */
   readonly isOnUnsent: boolean;
+}
+
+/** The saved fields that the author of an edit has loaded, without the unsent changes on top. */
+export function loadedFields(
+  replica: Replica,
+  node: NodeId,
+  version: string,
+): BaseVersion['fields'] {
+  const stored = decodeEditVersion(version)?.stored ?? version;
+  if (stored === '') return new Map();
+  return unpackKnownBase(replica, node, Buffer.from(stored, 'base64url')).fields;
 }
 
 /** Throws `invalid` if this copy doesn't know the version. */

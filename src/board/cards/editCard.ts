@@ -23,10 +23,10 @@ import { bodyText } from '../../tree/text/readFile.js';
 import { ORDER_FIELD } from '../common/fields.js';
 import type { BoardSession } from './session.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { isTask } from './board.js';
 import { cardFileById } from './card.js';
-import { baseOfEdit, toAssignments } from './editBase.js';
-import { readBody, type FileSummary } from './fileSummary.js';
+import { baseOfEdit, loadedFields, toAssignments } from './editBase.js';
+import { FieldLinks } from './fieldLinks.js';
+import { isTask, readBody, summariseFile, type FileSummary } from './fileSummary.js';
 import { decideOnce, strongCommitter } from './strongEdits.js';
 import type { CardEdit, DeleteCardResult, NewCard, UndoableResult } from './types.js';
 import type { Schema } from '../../tree/fields/schema.js';
@@ -40,9 +40,10 @@ export function commitIdOrNull({ commit, strong }: CommitOutcome): string | null
 export async function editCard(
   session: BoardSession,
   id: string,
-  edit: CardEdit,
+  typed: CardEdit,
 ): Promise<string | null> {
   const { repository, live, receipts } = session;
+  const edit = await withResolvedLinks(session, id, typed);
   const commitHere = (part: CardEdit): Promise<string | null> =>
     live.commit(
       async () =>
@@ -57,6 +58,22 @@ export async function editCard(
   await decideOnce(session, node, edit.once, (by) => change(session, id, { ...edit, set }, by));
   if (order !== undefined) await commitHere({ ...edit, set: { [ORDER_FIELD]: order } });
   return null;
+}
+
+async function withResolvedLinks(
+  { live, repository, catalog }: BoardSession,
+  id: string,
+  edit: CardEdit,
+): Promise<CardEdit> {
+  if ('body' in edit) return edit;
+  const { replica, work } = repository;
+  const files = await catalog.current();
+  return live.read(() => {
+    const entry = cardFileById(repository, id);
+    const seen = loadedFields(replica, entry.node, edit.version);
+    const links = new FieldLinks(replica, work.schemaInForce());
+    return links.resolve(edit, summariseFile(replica, entry), seen, files);
+  });
 }
 
 /** Only the group can delete a file that it has written. No undo takes that back, so it asks first. */

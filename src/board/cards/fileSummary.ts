@@ -4,6 +4,7 @@ import { isOwned } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { readWithHandles } from '../../tree/fields/handles.js';
+import type { Schema } from '../../tree/fields/schema.js';
 import { STATUS } from '../../tree/fields/taskRules.js';
 import { readFields } from '../../tree/text/readFields.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
@@ -36,6 +37,16 @@ export interface FileSummary {
   readonly isPrivate: boolean;
   /** The fields that the consensus group has written, and so owns. */
   readonly ownedFields: readonly string[];
+}
+
+/**
+ * A file is a card if it has the field `status`. Under rules like those of Backlog.md, any field
+ * will do. The pattern of a type isn't enough, because `*.md` also matches notes and `AGENTS.md`.
+ */
+export function isTask(schema: Schema, { entry, fields, hasStatus }: FileSummary): boolean {
+  if (hasStatus || Object.keys(fields).length === 0) return hasStatus;
+  const { open, done } = schema.taskRulesOf(entry.path);
+  return open === 'any' || done === 'any';
 }
 
 /** Shared, since most files have none. */

@@ -8,13 +8,13 @@ import { supportsFields } from '../../tree/text/renderFields.js';
 import { isPrivateNode } from '../../tree/text/renderFile.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { bucketOf, COPY_BUCKETS } from '../common/copyBuckets.js';
-import { CardReader, isTask, loadEmptyBoards } from './board.js';
+import { CardReader, loadEmptyBoards } from './board.js';
 import { readCard } from './card.js';
 import { claimOnCard } from './cardClaims.js';
 import { toCardConflict } from './conflicts.js';
 import type * as copy from './copyTypes.js';
 import { formFields } from './fieldInfo.js';
-import { shortDigest, type FileSummary } from './fileSummary.js';
+import { isTask, shortDigest, type FileSummary } from './fileSummary.js';
 import type { WorkspaceInfo } from './types.js';
 
 const COPY_LIMITS = { files: 20_000, fileChars: 500_000, totalChars: 50_000_000 };

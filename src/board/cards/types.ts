@@ -115,6 +115,8 @@ export interface CardSummary extends LinkedFile {
   readonly conflict?: true;
   /** Present if it waits for a task in `blocked_by` that isn't done. */
   readonly blocked?: true;
+  /** The items of fields such as `blocked_by` that lead to no file, by field. Absent if all do. */
+  readonly brokenLinks?: Readonly<Record<string, readonly Json[]>>;
 }
 
 export interface Card extends CardSummary {

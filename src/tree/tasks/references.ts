@@ -49,14 +49,18 @@ export class TaskReferences {
     this.former = new FormerPaths(replica);
   }
 
-  /** The references in one field of a task. */
-  in(from: Task, field: string): readonly Reference[] {
+  /** The references in one field of a task, or in a `value` for that field. */
+  in(
+    from: Task,
+    field: string,
+    value: FieldValue = fieldOfFile(this.replica, from, field) ?? null,
+  ): readonly Reference[] {
     const resolve = (name: string): Reference => {
       const withId = this.withTaskId(name);
       const task = withId.length > 0 ? null : this.find(name, from, field);
       return { name, tasks: task === null ? withId : [task] };
     };
-    return namesIn(fieldOfFile(this.replica, from, field) ?? null).flatMap((name) => {
+    return namesIn(value).flatMap((name) => {
       const whole = resolve(name);
       if (whole.tasks.length > 0 || !name.includes(',')) return [whole];
       return name.split(',').map((part) => resolve(part.trim()));

@@ -75,6 +75,11 @@ export function CardTile({ card, by, isOpen, isLifted, dropMark, onDrag, onMenu 
             <Icon name="conflict" /> {card.conflict ? 'Conflict' : 'Broken front matter'}
           </span>
         )}
+        {card.brokenLinks && (
+          <span class="fact is-warning">
+            <Icon name="conflict" /> Broken link
+          </span>
+        )}
         {priority !== undefined && (
           <span class={`fact is-${card.urgency ?? 'medium'}`} title="Priority">
             {card.urgency && <Icon name={card.urgency} />}

@@ -42,6 +42,9 @@ function Field({ card, field, isLocked }: { card: Card; field: FieldInfo; isLock
         {fieldLabel(field.name)}
       </label>
       <Control {...{ id, card, field, value, isLocked, change }} />
+      {card.brokenLinks?.[field.name]?.map((item) => (
+        <p class="hint">Broken link: no file is called “{showValue(item)}”.</p>
+      ))}
       {links !== null && (
         <div class="field-links">
           <Markdown file={card.id} text={links.join(' · ')} title={card.title} />
