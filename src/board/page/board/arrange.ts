@@ -30,6 +30,19 @@ export function boardWithPendingEdits(board: Board, edits: readonly PendingEdit[
   return { ...board, columns };
 }
 
+/** Adds the cards with these ids from `whole`, which is the same board without a filter. */
+export function boardWithCards(filtered: Board, whole: Board, ids: ReadonlySet<string>): Board {
+  const columns = filtered.columns.map(({ value, cards }) => {
+    const all = whole.columns.find((column) => isEqualJson(column.value, value))?.cards ?? [];
+    const added = all.filter(({ id }) => ids.has(id));
+    return {
+      value,
+      cards: [...cards.filter(({ id }) => !ids.has(id)), ...added].sort(compareOrder),
+    };
+  });
+  return { ...filtered, columns };
+}
+
 /** Fields whose values have an order. A priority and a due date need no declaration. */
 export function sortableFields(
   declared: readonly FieldInfo[],

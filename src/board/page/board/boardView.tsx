@@ -1,13 +1,18 @@
 /** The board: cards in columns by a field, to be dragged or moved by a menu. */
 import { useEffect, useMemo } from 'preact/hooks';
 
-import type { Board, WorkspaceInfo } from '../../api.js';
+import type { Board, BoardEvent, WorkspaceInfo } from '../../api.js';
 import { navigateTo, type PageState } from '../data/address.js';
 import { updateKnownCards } from '../data/knownCards.js';
 import { useLastData, useQuery } from '../data/query.js';
 import { pendingEdits } from '../data/queue.js';
 import { useStore } from '../data/store.js';
-import { sortableFields, sortCardsByField, boardWithPendingEdits } from './arrange.js';
+import {
+  sortableFields,
+  sortCardsByField,
+  boardWithCards,
+  boardWithPendingEdits,
+} from './arrange.js';
 import { Columns } from './columns.js';
 import { FilterBar } from './filter.js';
 
@@ -22,6 +27,23 @@ function pathOf({ filter, by }: PageState): string {
   return `cards?${given}`;
 }
 
+function concernsBoard(event: BoardEvent): boolean {
+  return 'cards' in event || 'work' in event;
+}
+
+/** A card that the user adds stays on the board until the filter changes, even if it doesn't match. */
+function useWithAddedCards(board: Board | undefined, pageState: PageState): Board | undefined {
+  const added = useMemo(() => new Set<string>(), [pageState.filter]);
+  for (const { card, edit } of useStore(pendingEdits)) if ('create' in edit) added.add(card);
+  const isNeeded = pageState.filter !== '' && added.size > 0;
+  const path = isNeeded ? pathOf({ ...pageState, filter: '' }) : null;
+  const { data: whole } = useQuery<Board>(path, concernsBoard);
+  return useMemo(
+    () => (board && whole ? boardWithCards(board, whole, added) : board),
+    [board, whole],
+  );
+}
+
 export function BoardView({
   pageState,
   info,
@@ -29,8 +51,8 @@ export function BoardView({
   pageState: PageState;
   info: WorkspaceInfo | undefined;
 }) {
-  const loaded = useQuery<Board>(pathOf(pageState), (event) => 'cards' in event || 'work' in event);
-  const last = useLastData(loaded);
+  const loaded = useQuery<Board>(pathOf(pageState), concernsBoard);
+  const last = useWithAddedCards(useLastData(loaded), pageState);
   const edits = useStore(pendingEdits);
   const field = sortableFields(info?.fields ?? [], last).find(
     ({ name }) => name === pageState.sort,

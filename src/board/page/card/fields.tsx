@@ -7,6 +7,7 @@ import { queueCardEdit } from '../data/edits.js';
 import { fieldLabel, showValue } from '../data/format.js';
 import { notify } from '../data/notices.js';
 import { ListFieldControl, type FieldControlProps } from './items.js';
+import { UnsavedHint } from './unsavedHint.js';
 import { singleLineInputProps, useTextDraft, type TextDraftControl } from './useTextDraft.js';
 import { Markdown } from '../markdown/markdown.js';
 
@@ -99,12 +100,15 @@ function Choice({ id, card, field, value, isLocked, change }: FieldControlProps)
   const typed = useTextDraft(card, field.name, JSON.stringify(value));
   const props = usePickerProps(typed, (text, version) => change(JSON.parse(text) as Json, version));
   return (
-    <select id={id} disabled={isLocked} {...props}>
-      <option value="null">–</option>
-      {[...values, ...(isDeclared ? [] : [value])].map((other) => (
-        <option value={JSON.stringify(other)}>{showValue(other)}</option>
-      ))}
-    </select>
+    <>
+      <select id={id} disabled={isLocked} {...props}>
+        <option value="null">–</option>
+        {[...values, ...(isDeclared ? [] : [value])].map((other) => (
+          <option value={JSON.stringify(other)}>{showValue(other)}</option>
+        ))}
+      </select>
+      <UnsavedHint typed={typed} save={props.onBlur} />
+    </>
   );
 }
 
@@ -129,16 +133,19 @@ function DateInput({ id, card, field, value, isLocked, change }: FieldControlPro
     else notify({ text: 'That date isn’t complete, so it wasn’t saved.' });
   });
   return (
-    <input
-      ref={input}
-      id={id}
-      type="date"
-      min="1000-01-01"
-      max="9999-12-31"
-      class={typed.text === '' ? 'is-empty' : undefined}
-      disabled={isLocked}
-      {...props}
-    />
+    <>
+      <input
+        ref={input}
+        id={id}
+        type="date"
+        min="1000-01-01"
+        max="9999-12-31"
+        class={typed.text === '' ? 'is-empty' : undefined}
+        disabled={isLocked}
+        {...props}
+      />
+      <UnsavedHint typed={typed} save={props.onBlur} />
+    </>
   );
 }
 
@@ -184,6 +191,7 @@ function Text({ id, card, field, value, isLocked, change }: FieldControlProps) {
   const finish = ({ text, from, version }: TextDraft): void => {
     if (text !== from) change(parseInput(text, field, value), version);
   };
+  const props = singleLineInputProps(typed, finish);
   return (
     <div>
       <input
@@ -192,8 +200,9 @@ function Text({ id, card, field, value, isLocked, change }: FieldControlProps) {
         readOnly={isLocked}
         placeholder="–"
         inputMode={field.kind === 'number' ? 'decimal' : 'text'}
-        {...singleLineInputProps(typed, finish)}
+        {...props}
       />
+      <UnsavedHint typed={typed} save={props.onBlur} />
       {typed.isOutdated && (
         <p class="hint" role="status">
           Somebody changed this to “{value === null ? '' : showValue(value)}” meanwhile.

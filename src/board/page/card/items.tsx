@@ -6,6 +6,7 @@ import { useStore } from '../data/store.js';
 import { LABEL_FIELDS } from '../../common/fields.js';
 import { fileNameWithoutMd, hueOf, showValue } from '../data/format.js';
 import { IconButton } from '../parts/icons.js';
+import { UnsavedHint } from './unsavedHint.js';
 import { useTextDraft } from './useTextDraft.js';
 
 const SUGGESTIONS_MAX = 20;
@@ -27,6 +28,7 @@ export function ListFieldControl({ id, card, field, value, isLocked, change }: F
     typed.drop();
     if (item !== null && !items.includes(item)) change([...items, item]);
   };
+  const addTyped = (): void => add(typed.text.trim() || null);
   const isLabel = LABEL_FIELDS.includes(field.name);
   const left = field.values?.filter((item) => !items.includes(item));
   return (
@@ -69,10 +71,11 @@ export function ListFieldControl({ id, card, field, value, isLocked, change }: F
           readOnly={isLocked}
           value={typed.text}
           onInput={({ currentTarget }) => typed.type(currentTarget.value)}
-          onBlur={() => add(typed.text.trim() || null)}
-          onKeyDown={({ key }) => key === 'Enter' && add(typed.text.trim() || null)}
+          onBlur={addTyped}
+          onKeyDown={({ key }) => key === 'Enter' && addTyped()}
         />
       )}
+      <UnsavedHint typed={typed} save={addTyped} />
       {field.kind === 'refs' && typed.text !== '' && (
         <datalist id={`${id}-list`}>
           {suggestCards(typed.text, SUGGESTIONS_MAX).map(({ path, title }) => (

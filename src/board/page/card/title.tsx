@@ -4,6 +4,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Card, CardEdit } from '../../api.js';
 import type { TextDraft } from '../data/drafts.js';
 import { queueCardEdit } from '../data/edits.js';
+import { UnsavedHint } from './unsavedHint.js';
 import { singleLineInputProps, useTextDraft } from './useTextDraft.js';
 
 export function Title({ card }: { card: Card }) {
@@ -30,19 +31,17 @@ export function Title({ card }: { card: Card }) {
       result: 'Title changed.',
     });
   };
+  const props = singleLineInputProps(typed, finish);
   return (
     <>
       <h2 class={isLocked ? undefined : 'hidden'} dir="auto">
         {card.title}
       </h2>
       {!isLocked && (
-        <textarea
-          ref={element}
-          class="title"
-          rows={1}
-          aria-label="Title"
-          {...singleLineInputProps(typed, finish)}
-        />
+        <>
+          <textarea ref={element} class="title" rows={1} aria-label="Title" {...props} />
+          <UnsavedHint typed={typed} save={props.onBlur} />
+        </>
       )}
     </>
   );
