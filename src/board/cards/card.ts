@@ -57,7 +57,7 @@ export function readCard(repository: Repository, cards: CardReader, file: FileSu
   const { node, path } = entry;
   const isText = replica.view.content(node).kind === 'text';
   const text = isText ? (fileContentOf(replica, node, path)?.text ?? null) : null;
-  const whyNoText = supportsFields(path) ? 'the file isn’t UTF-8 text, or is too large' : null;
+  const whyNoText = supportsFields(path) ? 'the file isn’t saved as UTF-8, or is too large' : null;
   return {
     ...cards.summarise(file),
     fields: file.fields,

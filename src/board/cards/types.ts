@@ -128,7 +128,7 @@ export interface Card extends CardSummary {
   readonly isTask: boolean;
   /** False outside the folder to which this device's rights are limited. */
   readonly mayEdit: boolean;
-  /** The mistake in its front matter, as `wn status` reports it. */
+  /** The mistake in its front matter, as `wn status` reports it. Without a `body`, why it has none. */
   readonly problem: string | null;
   /** What the form shows: the fields that `wn.yaml` declares for this file, then its others. */
   readonly form: readonly FieldInfo[];
@@ -283,7 +283,7 @@ export interface AuthoredPassage extends Pick<HistoryEntry, 'commit' | 'by' | 't
 }
 
 export interface UndoChangeResult extends UndoableResult {
-  /** The parts that weren't undone, because somebody has changed them since. */
+  /** The parts that weren't undone, each with its reason: `a.md: changed since`. */
   readonly notUndone: readonly string[];
   /** Present if nothing was undone yet. Ask the user, then send this number as `files`. */
   readonly filesToConfirm?: number;

@@ -195,7 +195,7 @@ describe('the board in a browser', function () {
     device.write('tasks/cake.md', `${read('cake')}\nThree, in an editor\n`);
 
     // Ann sees that, and still has what she typed.
-    await ann.getByText('Somebody changed this text meanwhile').waitFor();
+    await ann.getByText('The saved text has changed since you began').waitFor();
     assert.equal((await placeOfSave())?.y, before?.y, 'a tap on Save would miss');
     assert.match(await text(ann).inputValue(), /^# Get the cake\n\nOne, says Ann\n\nTwo\n$/);
     await ben.getByText('Three, in an editor').waitFor();

@@ -148,7 +148,12 @@ function Content({ card, addFiles, closeEditor }: ContentProps) {
       <OwnClaim card={card} />
       {card.problem !== null && (
         <p class="hint" role="status">
-          <strong>The front matter has a mistake</strong> ({card.problem}).
+          <strong>
+            {card.body === null
+              ? 'The board can’t show this text'
+              : 'The front matter has a mistake'}
+          </strong>{' '}
+          ({card.problem}).
           {card.broken && ' Its fields can’t be changed until you correct the text.'}
         </p>
       )}

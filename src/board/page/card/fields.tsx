@@ -205,7 +205,7 @@ function Text({ id, card, field, value, isLocked, change }: FieldControlProps) {
       <UnsavedHint typed={typed} save={props.onBlur} />
       {typed.isOutdated && (
         <p class="hint" role="status">
-          Somebody changed this to “{value === null ? '' : showValue(value)}” meanwhile.
+          The saved value has changed to “{value === null ? '' : showValue(value)}”.
         </p>
       )}
     </div>

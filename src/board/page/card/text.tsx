@@ -90,9 +90,9 @@ export function TextEditor({ card, onClose }: { card: Card; onClose: () => void 
       {/* Above the buttons, it would move them away from a finger that is tapping Save. */}
       {typed.isOutdated && (
         <div class="hint" role="status">
-          Somebody changed this text meanwhile. Saving merges both.{' '}
+          The saved text has changed since you began. Saving merges both.{' '}
           <button type="button" class="link" onClick={() => setShowsOthers(!showsOthers)}>
-            {showsOthers ? 'Hide their text' : 'Show their text'}
+            {showsOthers ? 'Hide the new text' : 'Show the new text'}
           </button>
           {showsOthers && <RenderedText card={card} text={body} />}
         </div>

@@ -86,7 +86,8 @@ export async function undoChange(commit: string, back = 'Redo', files = 1): Prom
   }
   const result = back === 'Redo' ? 'Undone.' : 'Redone.';
   const more = notUndone.length > 3 ? `, and ${notUndone.length - 3} more` : '';
-  const kept = `This stays, because it was changed since: ${notUndone.slice(0, 3).join(', ')}${more}.`;
+  const outcome = undone.commit === null ? 'Nothing was undone.' : 'Some of it wasn’t undone.';
+  const kept = `${outcome} ${notUndone.slice(0, 3).join('; ')}${more}.`;
   const text =
     notUndone.length > 0
       ? kept
