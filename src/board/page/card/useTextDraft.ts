@@ -8,7 +8,7 @@ import { type TextDraft, storeDraft, useStoredDraft } from '../data/drafts.js';
 export interface TextDraftControl {
   readonly text: string;
   readonly draft: TextDraft | null;
-  /** True if the text has changed since the typing began, maybe by the same user, as with a title. */
+  /** True if the text has changed since the typing began, maybe by the same user, as by an undo. */
   readonly isOutdated: boolean;
   readonly type: (text: string) => void;
   readonly drop: () => void;
