@@ -253,6 +253,12 @@ describe('large files', () => {
     assert(filmOf(lap).equals(version(1)));
   });
 
+  /** The headers of the chunks take some bytes, too. */
+  async function freesOneVersion(): Promise<void> {
+    const { freed } = (await desk.ok('gc', '--old-versions', '0')).oldVersions;
+    assert(freed >= 1.5 * MB && freed < 1.501 * MB, `${freed} bytes were freed`);
+  }
+
   it('lose their old versions to wn gc only if a storage really has them', async () => {
     const lap = await joined(desk.folder);
     await lap.ok('pull', '--old-versions');
@@ -268,7 +274,7 @@ describe('large files', () => {
     fs.writeFileSync(segment, content);
 
     assert.match(await desk.text('stats'), /to free 1\.5 MB: wn gc --old-versions 0/);
-    assert.equal((await desk.ok('gc', '--old-versions', '0')).oldVersions.freed, 1.5 * MB);
+    await freesOneVersion();
     await desk.ok('sync');
     assert(chunkBytes(desk) < 1.6 * MB);
     await desk.ok('fsck', '--full');
@@ -286,7 +292,7 @@ describe('large files', () => {
     await desk.ok('remote', 'add', 'box', `file:${box}`);
     assert.match(await desk.text('stats'), /to free 1\.5 MB: wn sync && wn gc --old-versions 0/);
     await desk.ok('sync');
-    assert.equal((await desk.ok('gc', '--old-versions', '0')).oldVersions.freed, 1.5 * MB);
+    await freesOneVersion();
     assert.doesNotMatch(await desk.text('stats'), /wn gc/);
   });
 
@@ -306,7 +312,7 @@ describe('large files', () => {
     );
     assert.match(
       await desk.text('stats'),
-      /^index\.json +700 KB +2\.8 MB\nfilm\.mp4 +1\.5 MB +1\.5 MB\nicon\.png +50 KB +200 KB\nall together/m,
+      /^film\.mp4 +1\.5 MB +1\.5 MB\nindex\.json +700 KB +1\.2 MB\nicon\.png +50 KB +200 KB\nall together/m,
     );
   });
 

@@ -79,7 +79,7 @@ export function shippedByMove(
 }
 
 export function shippedText(name: string, shipped: FileDifferences): string {
-  return `warning: this move ships what wn deploy hasn’t released to ${name}: ${differencesText(shipped)}`;
+  return `warning: this move ships what no release has brought to ${name}: ${differencesText(shipped)}`;
 }
 
 export function hasEverNamed(replica: Replica, name: string, { id }: TagState): boolean {
