@@ -74,6 +74,8 @@ describe('wn fsck beside a writer', () => {
       ),
       9,
     );
-    assert.equal((await checkWith('checking', WRITERS['commits']!)).problems.length, 1);
+    const { problems } = await checkWith('checking', WRITERS['commits']!);
+    assert.equal(problems.length, 2, 'the damaged file, and the version that needs it');
+    assert.match(problems[1]!.what, /can’t be read in the version of/);
   });
 });

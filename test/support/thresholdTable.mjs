@@ -58,6 +58,7 @@ export const THRESHOLDS = {
     WINDOW_BYTES: [262_144, 524_288],
     CHUNKS_PER_TURN: [1, 2],
   },
+  'repo/blobs/chunkStore.ts': { CACHED_BYTES_MIN: CHUNK_BYTES },
   'repo/blobs/packWriter.ts': { PACK_BYTES_TARGET: CHUNK_BYTES },
   'repo/blobs/sharedWindows.ts': { NEW_WINDOW_BYTES: CHUNK_BYTES },
   'repo/blobs/wanted.ts': { SMALL_FILE_CHUNKS_MAX: [1, 2], SMALL_CHUNKS_REMEMBERED_MAX: FEW },
@@ -111,6 +112,8 @@ export const THRESHOLDS = {
   'repo/startingPoint/load.ts': { FILES_PER_WRITE_MAX: FEW, PIECES_PER_INDEX_WRITE: FEW },
   'repo/startingPoint/pieces.ts': { ITEM_BYTES_MAX: [256, 4_096] },
   'repo/strong/strongHistory.ts': { CHANGES_CACHED_MIN: FEW },
+  'repo/upkeep/dropChunks.ts': { CHUNKS_PER_PACK: FEW },
+  'repo/upkeep/repack.ts': { FILES_PER_STEP: [1, 2] },
   'repo/view.ts': { NAMES_CACHED_MIN: FEW },
 
   'tree/commit/adoptFiles.ts': { ENTRIES_PER_RECORD: FEW },
@@ -229,7 +232,7 @@ export const KEPT_REAL = {
     'sync/chunkFlow.ts': 'WINDOW_BYTES_MIN PIECES_PER_WINDOW',
     'sync/lan/neighbours.ts': 'ADDRESSES_PER_ANNOUNCEMENT_MAX',
     'sync/reports/store.ts': 'PLACES_PER_DEVICE_MAX',
-    'sync/session/frames.ts': 'REPORTS_PER_MESSAGE_MAX',
+    'sync/session/frames.ts': 'REPORTS_PER_MESSAGE_MAX HOLDS_PER_PAGE',
     'sync/storage/startingPoints.ts': 'PIECES_PER_SEGMENT',
   },
   'changes what a command keeps or shows': {
@@ -261,6 +264,8 @@ export const KEPT_REAL = {
   'a size, an estimate or a factor, and no threshold': {
     'core/limits.ts': 'RENEWALS_PER_LEASE',
     'core/silenceTimer.ts': 'CHECKS_PER_LIMIT',
+    'repo/blobs/delta.ts': 'BYTES_PER_BASE_MIN',
+    'repo/blobs/versionEncoder.ts': 'SEARCHED_PER_FAILURE',
     'repo/draft.ts': 'SMALL_OP_BYTES',
     'repo/fold/textPatch.ts': 'REACH_PER_SKIP',
     'repo/forks/repeat.ts': 'BYTES_PER_MARK',

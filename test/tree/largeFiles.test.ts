@@ -73,12 +73,13 @@ describe('tree, with a large file', () => {
   });
 
   it('recognises old and new chunks by their fingerprints, and no changed one', async () => {
-    // Two edits, because a single new chunk gets no pack and no fingerprint.
-    const edited = withText(withText(FILM, 'abc', 9), 'abc', 5e6);
+    // New content, because a chunk that is stored as a delta gets no fingerprint.
+    const edited = Buffer.concat([noise(1e6, 2), FILM.subarray(1e6)]);
     const { world, replica, ref, commit } = await editedFilm(edited);
     world.passTime();
     assert.deepEqual(await commit(), []);
-    for (const hash of replica.blobs.chunksOf(ref())!.slice(0, 3)) {
+    const chunks = replica.blobs.chunksOf(ref())!;
+    for (const hash of [...chunks.slice(0, 2), ...chunks.slice(-2)]) {
       const bytes = Buffer.from(replica.blobs.read(hash)!);
       assert.ok(matchesFingerprint(replica.tables, hash, bytes));
       bytes[bytes.length - 1]! ^= 1;
