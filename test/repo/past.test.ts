@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict';
+import { possiblyDifferingNodes } from '../../src/repo/past/differingNodes.js';
 import {
   frontierAtTime,
   frontierNow,
   commitsNewestFirst,
   type Frontier,
 } from '../../src/repo/history/frontier.js';
-import {
-  currentStateOf,
-  possiblyDifferingNodes,
-  stateAtFrontier,
-} from '../../src/repo/past/past.js';
+import { currentStateOf, stateAtFrontier } from '../../src/repo/past/past.js';
 import { settle } from '../simulation/agreement.js';
 import { takeStep } from '../simulation/converge.js';
 import type { Device } from '../simulation/device.js';
