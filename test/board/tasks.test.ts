@@ -118,11 +118,23 @@ describe('the board of a task list', () => {
   });
 
   it('reports a link to nothing, and still edits the list around it', async () => {
-    const broken = { blocked_by: ['nowhere'] };
-    assert.deepEqual((await card('lost.md')).brokenLinks, broken);
+    const brokenIn = ({ links }: api.Card) => links?.filter(({ path }) => path === null);
+    const broken = [{ field: 'blocked_by', item: 'nowhere', path: null }];
+    assert.deepEqual(brokenIn(await card('lost.md')), broken);
     const longer = await set('lost.md', { blocked_by: ['nowhere', 'one', 'Two'] });
-    assert.deepEqual(longer.brokenLinks, broken);
-    assert.equal((await set('lost.md', { blocked_by: ['one'] })).brokenLinks, undefined);
+    assert.deepEqual(brokenIn(longer), broken);
+    assert.deepEqual(brokenIn(await set('lost.md', { blocked_by: ['one'] })), []);
+  });
+
+  it('follows a renamed blocker, also if a new task takes its name', async () => {
+    await add('Paint');
+    await add('Hang');
+    assert.equal((await set('hang.md', { blocked_by: ['Paint'] })).links, undefined);
+    await desk.ok('mv', 'paint.md', 'wall.md');
+    await add('Paint');
+    assert.deepEqual((await card('hang.md')).links, [
+      { field: 'blocked_by', item: 'paint.md', path: 'wall.md' },
+    ]);
   });
 
   it('restores a file under a free name if its own is taken', async () => {

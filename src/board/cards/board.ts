@@ -135,7 +135,7 @@ export class CardReader {
     const isDone =
       typeof status === 'string' && isAmong(status, this.schema.taskRulesOf(entry.path).done);
     const urgency = this.urgencyOf(file);
-    const brokenLinks = this.links.brokenIn(file);
+    const links = this.links.indirectIn(file);
     return {
       id: showId(entry.node),
       path: entry.path,
@@ -147,7 +147,7 @@ export class CardReader {
       ...(claimedBy !== undefined && { claimedBy }),
       ...(this.conflicts.has(entry.node) && { conflict: true }),
       ...(item.mayBeBlocked(fields) && item.blocked && { blocked: true }),
-      ...(Object.keys(brokenLinks).length > 0 && { brokenLinks }),
+      ...(links.length > 0 && { links }),
       ...(isDone && { done: true }),
       ...(isBroken && { broken: true }),
     };

@@ -9,7 +9,7 @@ import { valuesOf } from '../common/fields.js';
 import { foldText } from '../common/search.js';
 import { fieldValueAsJson } from './fieldInfo.js';
 import { isTask, type FileSummary } from './fileSummary.js';
-import type { CardEdit, Json } from './types.js';
+import type { CardEdit, IndirectLink, Json } from './types.js';
 
 type FieldEdit = Extract<CardEdit, { set: unknown }>;
 
@@ -23,14 +23,14 @@ export class FieldLinks {
     private readonly references = new TaskReferences(replica, schema),
   ) {}
 
-  /** The items that lead to no file, by their field. */
-  brokenIn(file: FileSummary): Readonly<Record<string, readonly Json[]>> {
-    const broken = this.linkFields(file, file.fields).map((field) => {
-      const isBroken = (item: Json): boolean =>
-        item !== '' && this.targets(file, field, item).length === 0;
-      return [field, valuesOf(file, field).filter(isBroken)] as const;
-    });
-    return Object.fromEntries(broken.filter(([, items]) => items.length > 0));
+  /** The items that aren't simply the path of the file which they mean. */
+  indirectIn(file: FileSummary): readonly IndirectLink[] {
+    return this.linkFields(file, file.fields).flatMap((field) =>
+      valuesOf(file, field).flatMap((item) => {
+        const path = this.targets(file, field, item)[0]?.path ?? null;
+        return item === '' || item === path ? [] : [{ field, item, path }];
+      }),
+    );
   }
 
   /**

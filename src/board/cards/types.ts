@@ -115,8 +115,16 @@ export interface CardSummary extends LinkedFile {
   readonly conflict?: true;
   /** Present if it waits for a task in `blocked_by` that isn't done. */
   readonly blocked?: true;
-  /** The items of fields such as `blocked_by` that lead to no file, by field. Absent if all do. */
-  readonly brokenLinks?: Readonly<Record<string, readonly Json[]>>;
+  /** Absent if each item of fields such as `blocked_by` is the path of the file that it means. */
+  readonly links?: readonly IndirectLink[];
+}
+
+/** An item such as a task's id, or the name that a file had before a rename. */
+export interface IndirectLink {
+  readonly field: string;
+  readonly item: Json;
+  /** Null if the item leads to no file. */
+  readonly path: string | null;
 }
 
 export interface Card extends CardSummary {

@@ -346,6 +346,8 @@ describe('clicks on the board', function () {
   it('add a card that stays in view under a filter that it doesn’t match', async () => {
     await page.goto(`${base}?query=nowhere`);
     await button('New card in doing').click();
+    // The button also leads into a form that is open already.
+    await button('New card in doing').press('Enter');
     await page.keyboard.insertText('Found');
     await page.keyboard.press('Enter');
     await onDisk('tasks/found.md', 'status: doing');

@@ -7,7 +7,7 @@ import { Column } from './column.js';
 import { ColumnTabs } from './columnTabs.js';
 import { preventScrollWhileDragging, startDrag, type DropTarget } from './drag.js';
 import { cardMenuItems, moveCard, type CardInColumn } from './moveCard.js';
-import { hasNewCardDraft } from './newCard.js';
+import { focusOpenForm, hasNewCardDraft } from './newCard.js';
 import { CardTile } from './tile.js';
 
 interface ColumnsProps {
@@ -60,6 +60,10 @@ export function Columns({ board, open, mayWrite, isByHand }: ColumnsProps) {
     if (cards[over.place] === card) return 'above';
     return over.place >= cards.length && cards.at(-1) === card ? 'below' : null;
   };
+  const openForm = (index: number): void => {
+    setAdding(index);
+    focusOpenForm(element.current!.children[index]!);
+  };
   return (
     <>
       <ColumnTabs
@@ -67,7 +71,7 @@ export function Columns({ board, open, mayWrite, isByHand }: ColumnsProps) {
         inView={inView}
         target={over?.column ?? null}
         show={(index) => element.current!.children[index]!.scrollIntoView({ inline: 'start' })}
-        add={mayWrite ? () => setAdding(inView) : undefined}
+        add={mayWrite ? () => openForm(inView) : undefined}
       />
       <div
         ref={element}
@@ -86,7 +90,9 @@ export function Columns({ board, open, mayWrite, isByHand }: ColumnsProps) {
             isTarget={over?.column === index}
             pinned={dragged}
             isAdding={adding === index}
-            setAdding={mayWrite ? (isAdding) => setAdding(isAdding ? index : -1) : undefined}
+            setAdding={
+              mayWrite ? (isAdding) => (isAdding ? openForm(index) : setAdding(-1)) : undefined
+            }
           >
             {(card) => (
               <CardTile

@@ -23,6 +23,11 @@ export function hasNewCardDraft(board: Board, column: Cards): boolean {
   return typedValues.get().has(draftKey(board, column));
 }
 
+/** A new form takes the focus by itself. */
+export function focusOpenForm(column: Element): void {
+  column.querySelector<HTMLElement>('.new-card input')?.focus();
+}
+
 /** The form stays open after adding a card, so that the user can type the next title. */
 export function NewCardForm({ board, column, onClose }: NewCardProps) {
   const draft = draftKey(board, column);

@@ -8,7 +8,7 @@ import {
   PRIORITY_FIELDS,
   valuesOf,
 } from '../../common/fields.js';
-import { cardTitleByPath } from '../data/knownCards.js';
+import { cardTitleByPath, pathOfLink } from '../data/knownCards.js';
 import { Icon } from '../parts/icons.js';
 import { Avatar } from '../parts/person.js';
 import { daysUntil, showShortDate } from '../parts/time.js';
@@ -75,7 +75,7 @@ export function CardTile({ card, by, isOpen, isLifted, dropMark, onDrag, onMenu 
             <Icon name="conflict" /> {card.conflict ? 'Conflict' : 'Broken front matter'}
           </span>
         )}
-        {card.brokenLinks && (
+        {card.links?.some(({ path }) => path === null) && (
           <span class="fact is-warning">
             <Icon name="conflict" /> Broken link
           </span>
@@ -93,7 +93,7 @@ export function CardTile({ card, by, isOpen, isLifted, dropMark, onDrag, onMenu 
             {owners.includes(claimer) ? 'Claimed' : claimer}
           </span>
         )}
-        {card.blocked && <Blocked paths={valuesOf(card, 'blocked_by').map(showValue)} />}
+        {card.blocked && <Blocked card={card} />}
       </div>
       <div class="tile-facts">
         {labels.slice(0, LABELS_MAX).map((label) => (
@@ -145,7 +145,9 @@ function Due({ date, isDone }: { date: string; isDone: boolean }) {
   );
 }
 
-function Blocked({ paths: [first, ...others] }: { paths: readonly string[] }) {
+function Blocked({ card }: { card: CardSummary }) {
+  const items = valuesOf(card, 'blocked_by');
+  const [first, ...others] = items.map((item) => pathOfLink(card, 'blocked_by', item));
   const words = first === undefined ? 'Blocked' : `Waits for ${cardTitleByPath(first)}`;
   return (
     <span class="fact is-blocked" dir="auto">

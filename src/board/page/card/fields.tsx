@@ -36,6 +36,7 @@ function Field({ card, field, isLocked }: { card: Card; field: FieldInfo; isLock
     if (!queueCardEdit({ card: card.id, title: card.title, edit, result, reverse })) resetControl();
   };
   const links = value === null ? null : showValue(value).match(/\[\[[^[\]\n]+\]\]/g);
+  const broken = card.links?.filter((link) => link.field === field.name && link.path === null);
   const Control = controlFor(field, value);
   return (
     <div class="field">
@@ -43,7 +44,7 @@ function Field({ card, field, isLocked }: { card: Card; field: FieldInfo; isLock
         {fieldLabel(field.name)}
       </label>
       <Control {...{ id, card, field, value, isLocked, change }} />
-      {card.brokenLinks?.[field.name]?.map((item) => (
+      {broken?.map(({ item }) => (
         <p class="hint">Broken link: no file is called “{showValue(item)}”.</p>
       ))}
       {links !== null && (

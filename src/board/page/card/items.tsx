@@ -1,7 +1,7 @@
 /** The form control for a list field: its items with remove buttons, and an input to add one. */
 import type { Card, FieldInfo, Json } from '../../api.js';
 import { linkTo } from '../data/address.js';
-import { knownCards, suggestCards, cardTitleByPath } from '../data/knownCards.js';
+import { knownCards, pathOfLink, suggestCards, cardTitleByPath } from '../data/knownCards.js';
 import { useStore } from '../data/store.js';
 import { LABEL_FIELDS } from '../../common/fields.js';
 import { fileNameWithoutMd, hueOf, showValue } from '../data/format.js';
@@ -39,7 +39,11 @@ export function ListFieldControl({ id, card, field, value, isLocked, change }: F
           style={{ '--hue': hueOf(showValue(item)) }}
           dir="auto"
         >
-          {field.kind === 'refs' ? <Reference path={showValue(item)} /> : showValue(item)}
+          {field.kind === 'refs' ? (
+            <Reference path={pathOfLink(card, field.name, item)} />
+          ) : (
+            showValue(item)
+          )}
           {!isLocked && (
             <IconButton
               icon="close"

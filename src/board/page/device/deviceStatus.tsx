@@ -28,10 +28,11 @@ export function DeviceStatus() {
   );
   const offline = isOffline ? 'Offline. ' : '';
   if (hasUnstored) return status('is-error', `${offline}Storage is full.`, 'Keep this tab open');
+  const alsoWaiting = isOffline && waiting > 0 ? `, and ${waiting} more kept here` : '';
   if (refused > 0)
     return status(
       'is-error',
-      `${offline}${pluralWithCount(refused, 'change')} not saved`,
+      `${offline}${pluralWithCount(refused, 'change')} not saved${alsoWaiting}`,
       isOffline ? age : null,
     );
   if (isOffline) {
