@@ -64,7 +64,7 @@ export async function installOnHost(context: Context, login: SshLogin): Promise<
     },
   );
   noteNeedsLauncher(context.env, address, ['wn'], true);
-  const other = say`${host} has another wn (${plain ?? ''}) in its PATH, which other devices still use; two versions on one copy are slow, and claims may time out, so update that one, or remove it there: ${shell`npm uninstall -g @wn-sync/wn`}`;
+  const other = say`${host} has another wn (${plain ?? ''}) in its PATH, which other devices still use; an older version may refuse a copy that this one has changed, so update that one, or remove it there: ${shell`npm uninstall -g @wn-sync/wn`}`;
   const notes = plain === null || plain === VERSION ? [] : [other];
   return { installed: { path, version: VERSION }, notes };
 }
