@@ -6,6 +6,7 @@
  * Blog, 2015). The other half is fixed, so that every failure slows the caller down.
  */
 import { hasCode, WnError } from './errors.js';
+import { STORAGE_RACE_TRIES_MAX } from './limits.js';
 import { whenAborted } from './listeners.js';
 import type { Clock, Rng } from './ports.js';
 
@@ -130,6 +131,22 @@ export async function retry<T>(
       onRetry?.(error, delayMs);
       await sleep(clock, delayMs, signal);
       if (signal?.aborted) throw error;
+    }
+  }
+}
+
+/** Repeats a write to a storage at once if another device has deleted its folder meanwhile. */
+export async function retryInSharedFolder(
+  write: () => Promise<void>,
+  isMissing: (error: unknown) => boolean,
+  beforeRetry: () => void | Promise<void>,
+): Promise<void> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await write();
+    } catch (error) {
+      if (!isMissing(error) || tries === STORAGE_RACE_TRIES_MAX) throw error;
+      await beforeRetry();
     }
   }
 }

@@ -15,8 +15,9 @@ import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { STORAGE_RACE_TRIES_MAX, STORED_FILE_BYTES_MAX } from '../../core/limits.js';
+import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStorage, NamedBytes, StoredFile, StoredTags } from '../../core/ports.js';
+import { retryInSharedFolder } from '../../core/retry.js';
 import {
   ensureFolderDurably,
   fsyncFolder,
@@ -66,16 +67,9 @@ export class FolderStorage implements FileStorage {
   put(files: readonly NamedBytes[], only?: 'new'): Promise<StoredTags> {
     return this.#inFolder(async () => {
       for (const [name, bytes] of files) {
-        for (let tries = 1; ; tries++) {
-          try {
-            await this.#write(name, bytes, only);
-            break;
-          } catch (error) {
-            // Another device may delete the file's folder while that is empty.
-            if (!isMissingFileError(error) || tries === STORAGE_RACE_TRIES_MAX) throw error;
-            await fs.access(this.root);
-          }
-        }
+        const write = (): Promise<void> => this.#write(name, bytes, only);
+        // A retry must not create the root of an unplugged drive.
+        await retryInSharedFolder(write, isMissingFileError, () => fs.access(this.root));
       }
       return new Map();
     });

@@ -1,7 +1,7 @@
 /** Files in a folder on a host with SFTP, such as a NAS. */
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { STORAGE_RACE_TRIES_MAX, STORED_FILE_BYTES_MAX } from '../../core/limits.js';
+import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import { say } from '../../core/phrase.js';
 import type {
   ConditionalWrites,
@@ -10,6 +10,7 @@ import type {
   StoredFile,
   StoredTags,
 } from '../../core/ports.js';
+import { retryInSharedFolder } from '../../core/retry.js';
 import { TEMP_PREFIX } from '../disk/durable.js';
 import { foldersAbove, parentOf } from '../disk/paths.js';
 import { isMissingOnServer, SftpClient, SftpError } from '../ssh/sftp.js';
@@ -57,16 +58,8 @@ export class SftpStorage implements FileStorage {
     for (const [name] of files) checkStoredName(name);
     const sftp = await this.connect();
     for (const [name, bytes] of files) {
-      for (let tries = 1; ; tries++) {
-        try {
-          await this.write(sftp, name, bytes, only);
-          break;
-        } catch (error) {
-          // Another device may have deleted the file's folder, or the temporary file.
-          if (!isMissingOnServer(error) || tries === STORAGE_RACE_TRIES_MAX) throw error;
-          this.made.clear();
-        }
-      }
+      const write = (): Promise<void> => this.write(sftp, name, bytes, only);
+      await retryInSharedFolder(write, isMissingOnServer, () => this.made.clear());
     }
     return new Map();
   }
