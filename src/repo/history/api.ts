@@ -13,6 +13,7 @@ export {
   frontierNow,
   includes,
   includesAll,
+  joinedFrontier,
   lastSeqAtTime,
   liveCommitsAfter,
   missingCommits,

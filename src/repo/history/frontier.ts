@@ -135,6 +135,14 @@ function isNewer(a: CommitRefWithRecord, b: CommitRefWithRecord): boolean {
   return a.record.hlc > b.record.hlc || (a.record.hlc === b.record.hlc && a.log > b.log);
 }
 
+/** The commits that any of the frontiers includes. */
+export function joinedFrontier(frontiers: readonly Frontier[]): Frontier {
+  const joined = new Map<LogId, number>();
+  for (const frontier of frontiers)
+    for (const [log, seq] of frontier) joined.set(log, Math.max(seq, joined.get(log) ?? seq));
+  return joined;
+}
+
 /** The commits that all of the frontiers include. */
 export function commonFrontier(frontiers: readonly Frontier[]): Frontier {
   const lastOf = (log: LogId): number =>

@@ -1,5 +1,5 @@
 /** Computes with moments that may have parts, as a release has. */
-import type { LogId } from '../../core/model/ids.js';
+import { joinedFrontier } from '../history/frontier.js';
 import type { ReplicaState } from '../replicaState.js';
 import { strongIndexAt, type Moment, type MomentPart } from './past.js';
 import { isAtOrIn } from './pathKeys.js';
@@ -19,11 +19,8 @@ export function momentAtKey(moment: Moment, key: string): Moment {
 
 /** Includes what any of the moments includes. They must have no parts. */
 export function momentWithAll(replica: ReplicaState, moments: readonly Moment[]): Moment {
-  const frontier = new Map<LogId, number>();
-  for (const [log, seq] of moments.flatMap((moment) => [...moment.frontier]))
-    frontier.set(log, Math.max(seq, frontier.get(log) ?? -1));
   return {
-    frontier,
+    frontier: joinedFrontier(moments.map(({ frontier }) => frontier)),
     time: moments.map(({ time }) => time).reduce((a, b) => (a > b ? a : b)),
     strong: null,
     strongIndex: Math.max(...moments.map((moment) => strongIndexAt(replica, moment))),

@@ -5,13 +5,13 @@
  */
 import { getOrInsert } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
-import type { LogId, NodeId } from '../../core/model/ids.js';
+import type { NodeId } from '../../core/model/ids.js';
 import { isTagOp, type Op } from '../../core/model/op.js';
 import { foldersAbove, joinStates, type StatePart } from './joinedView.js';
 import { pathOfKey } from './pathKeys.js';
 import { OverlayFold, PastFold, PastHistory } from './pastFold.js';
 import { strongIndexSeenAt } from '../fold/seen.js';
-import { frontierNow, type Frontier } from '../history/frontier.js';
+import { frontierNow, joinedFrontier, type Frontier } from '../history/frontier.js';
 import type { CommitRef } from '../history/history.js';
 import type { ReplicaState } from '../replicaState.js';
 import { View, type BeforeListing, type ViewEntry } from '../view.js';
@@ -206,9 +206,7 @@ function foldLaterNodes(
   const pinned = new Set<NodeId>();
   for (const [at, { nodes }] of [...later.entries()].reverse()) {
     const included = [{ frontier: past.frontier, strongIndex }, ...later.slice(0, at + 1)];
-    const frontier = new Map<LogId, number>();
-    for (const [log, seq] of included.flatMap((each) => [...each.frontier]))
-      frontier.set(log, Math.max(seq, frontier.get(log) ?? -1));
+    const frontier = joinedFrontier(included.map((each) => each.frontier));
     const history = new PastHistory(past.tables, replica.history, frontier);
     const index = Math.max(...included.map((each) => each.strongIndex));
     const fold = new PastFold(replica, history, index, undefined, [...pinned]);

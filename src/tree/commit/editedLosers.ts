@@ -6,13 +6,13 @@
  */
 import { compareStrings } from '../../core/collections.js';
 import type { Stamp } from '../../core/model/hlc.js';
-import type { LogId, NodeId } from '../../core/model/ids.js';
+import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { register, type RegisterEntry } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import { sameValue, type Value } from '../../crdt/value.js';
 import { newestHiddenEditStamp } from '../../repo/fold/api.js';
-import { commonFrontier } from '../../repo/history/api.js';
+import { commonFrontier, joinedFrontier } from '../../repo/history/api.js';
 import { nodeAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { VersionAncestry } from './versionAncestry.js';
@@ -79,7 +79,7 @@ export function relistLosers(
   if (texts.length === 0 && !entries.some(({ at }) => outdated.has(at))) return null;
   const rest = sides.filter((side) => !editors.includes(side));
   if (rest.length === 0 || (editors.length === 0 && !rest.every(isText))) return null;
-  const shown = stateOfAll(replica, node, rest);
+  const shown = nodeAtFrontier(replica, node, joinedFrontier(rest.map(({ past }) => past)));
   // One whole version couldn't hold both sides of a text's own conflicts.
   const hasClashes = ({ fold }: FoldedState): boolean => fold.documents.clashes(node).length > 0;
   if (hidesText(replica, node, shown) || (texts.length > 0 && [shown, ...texts].some(hasClashes)))
@@ -127,11 +127,4 @@ function lastEditsIn(replica: Replica, node: NodeId, state: FoldedState): readon
 
 function hidesText({ history }: Replica, node: NodeId, { view }: FoldedState): boolean {
   return newestHiddenEditStamp(history, view.record(node)) !== null;
-}
-
-function stateOfAll(replica: Replica, node: NodeId, sides: readonly WholeSide[]): FoldedState {
-  const seen = new Map<LogId, number>();
-  for (const { past } of sides)
-    for (const [log, seq] of past) seen.set(log, Math.max(seq, seen.get(log) ?? seq));
-  return nodeAtFrontier(replica, node, seen);
 }

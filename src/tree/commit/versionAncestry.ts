@@ -16,9 +16,11 @@ import { sameValue } from '../../crdt/value.js';
 import { liveOpsOnNode, newestEditStamp, newestHiddenEditStamp } from '../../repo/fold/api.js';
 import {
   belongToSameChange,
+  commitKey,
   commitOfStamp,
   commonFrontier,
   includes,
+  joinedFrontier,
   type CommitRef,
   type Frontier,
 } from '../../repo/history/api.js';
@@ -140,7 +142,7 @@ export class VersionAncestry {
       const isSame = last !== undefined && belongToSameChange(replica.history, last.ref, ref);
       const save: Save = isSame ? Object.assign(last, { ref, at }) : { ref, at };
       lastOfLog.set(ref.log, save);
-      this.saveByCommit.set(keyOf(ref), save);
+      this.saveByCommit.set(commitKey(ref), save);
       save.repeats ||= isKeepingOp(op) || (isWholeWrite(op) && save.write !== undefined);
       const write =
         op.op === 'field' && isWholeWrite(op) && orNull(() => register.decode(op.arg, ref.log));
@@ -148,14 +150,14 @@ export class VersionAncestry {
     }
     const { document } = replica.view.record(node);
     for (const op of document === null ? [] : replica.fold.documents.ops(node, document)) {
-      const save = this.saveByCommit.get(keyOf(op));
+      const save = this.saveByCommit.get(commitKey(op));
       if (save !== undefined) save.heads ??= op.base;
     }
   }
 
   private saveAt(at: Stamp): Save | undefined {
     const ref = commitOfStamp(this.replica.history, at);
-    return ref === null ? undefined : this.saveByCommit.get(keyOf(ref));
+    return ref === null ? undefined : this.saveByCommit.get(commitKey(ref));
   }
 
   /** The save that first had the version of this write. */
@@ -177,12 +179,8 @@ export class VersionAncestry {
     const tips = new Set(lastEdits.toSorted().map((at) => this.lastChangeAt(at)));
     const all = [...tips].map((tip) => this.walkBack(tip));
     const { saves } = all.at(-1)!;
-    const origin = new Map<LogId, number>();
-    for (const each of all) {
-      if (each.origin === null) return { saves, origin: null };
-      for (const [log, seq] of each.origin) origin.set(log, Math.max(seq, origin.get(log) ?? seq));
-    }
-    return { saves, origin };
+    const origins = all.flatMap(({ origin }) => origin ?? []);
+    return { saves, origin: origins.length < all.length ? null : joinedFrontier(origins) };
   }
 
   private walkBack(tip: Save | undefined): Ancestors {
@@ -242,8 +240,4 @@ export class VersionAncestry {
     const { text } = renderDocumentAtPath(document, this.path, fieldsShown(state, this.node));
     return encodeText(text, textFormOf(state, this.node));
   }
-}
-
-function keyOf({ log, seq }: CommitRef): string {
-  return `${log}/${seq}`;
 }

@@ -16,6 +16,7 @@ import {
   frontierBefore,
   includes,
   includesAll,
+  joinedFrontier,
   type CommitRef,
   type Frontier,
 } from '../../repo/history/api.js';
@@ -149,10 +150,10 @@ export function basesOf(
   node: NodeId,
   sides: readonly WholeSide[],
 ): readonly FoldedState[] {
-  const seen = new Map(sides[0]?.past);
+  let seen: Frontier = sides[0]?.past ?? new Map();
   return sides.slice(1).map(({ past }) => {
     const base = nodeAtFrontier(replica, node, commonFrontier([seen, past]));
-    for (const [log, seq] of past) seen.set(log, Math.max(seq, seen.get(log) ?? seq));
+    seen = joinedFrontier([seen, past]);
     return base;
   });
 }
