@@ -9,8 +9,8 @@ import { countWithNoun } from '../results/counted.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { findPendingCommits } from '../../tree/commit/pendingFiles.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
-import { isAtOrBelow, matchesPathFilter } from '../../tree/paths/names.js';
-import { foldersAbove, movesAmong } from '../../tree/scan/renames.js';
+import { foldersAboveAny, isAtOrBelow, matchesPathFilter } from '../../tree/paths/names.js';
+import { movesAmong } from '../../tree/scan/renames.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { listOpenCommits } from './openCommits.js';
 import { endPendingCommit } from './whilePending.js';
@@ -77,7 +77,7 @@ export async function dropPendingCommits(
   ]);
   const waiting = new Set([...isChanged].filter((path) => held.has(recorded(path))));
   // The rename of a folder waits for each file in it.
-  for (const folder of foldersAbove(waiting)) if (moves.has(folder)) waiting.add(folder);
+  for (const folder of foldersAboveAny(waiting)) if (moves.has(folder)) waiting.add(folder);
   return {
     ...requests,
     commits: open.map(({ pending: { message }, files }) => ({ message, files })),

@@ -9,14 +9,9 @@ import type { CommitOptions, CommitOutcome } from '../../tree/commit/commitTypes
 import { findPendingCommits } from '../../tree/commit/pendingFiles.js';
 import { StrongMoveError } from '../../tree/commit/strongDraft.js';
 import { whyDeleteIgnored } from '../../tree/fields/owned.js';
-import { isAtOrBelow, matchesPathFilter } from '../../tree/paths/names.js';
+import { foldersAboveAny, isAtOrBelow, matchesPathFilter } from '../../tree/paths/names.js';
 import { sameFileTest, storedPendingCommits } from '../../tree/race/pendingCommits.js';
-import {
-  changesWithMoves,
-  foldersAbove,
-  movesAmong,
-  type UncommittedMove,
-} from '../../tree/scan/renames.js';
+import { changesWithMoves, movesAmong, type UncommittedMove } from '../../tree/scan/renames.js';
 import { statIfReadable } from '../../tree/write/onDisk.js';
 import type { ConsensusClient } from '../group/client.js';
 import type { Repository } from '../workspace/repository.js';
@@ -121,7 +116,7 @@ async function commitMoves(
     group.write(() => own.commit({ ...options, skipsCheck: true, ...more }));
   const moved = await commit({ under: pathsOf(moves), movesOnly: true });
   const { entries } = await own.treeState();
-  const emptied = [...foldersAbove(moves.map(({ from }) => from))].filter(
+  const emptied = [...foldersAboveAny(moves.map(({ from }) => from))].filter(
     (path) => entries.has(path) && statIfReadable(own.dir, path) === null,
   );
   const under = outermost(emptied.filter((path) => matchesPathFilter(path, options.under)));

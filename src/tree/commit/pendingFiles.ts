@@ -1,7 +1,7 @@
 /** Follows the files of pending commits through edits and renames, and ends a commit that has no change left. */
 import { orNull } from '../../core/errors.js';
-import { baseName } from '../paths/names.js';
-import { foldersAbove, movesAmong } from '../scan/renames.js';
+import { baseName, foldersAboveAny } from '../paths/names.js';
+import { movesAmong } from '../scan/renames.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { compareWithDisk, statIfReadable } from '../write/onDisk.js';
@@ -106,7 +106,7 @@ export async function findPendingCommits(
         files.set(added.path, pendingFileAt(places, added));
       }
     }
-    for (const path of foldersAbove([...found].map((change) => change.path))) {
+    for (const path of foldersAboveAny([...found].map((change) => change.path))) {
       const folder = moves.get(path);
       if (folder === undefined) continue;
       found.add(folder);

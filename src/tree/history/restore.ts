@@ -43,7 +43,7 @@ import {
   type CommitOptions,
   type WorkCopy,
 } from '../commit/workCopy.js';
-import { whyBadLinkTarget, parentPath, type SkippedPath } from '../paths/names.js';
+import { foldersAboveAny, whyBadLinkTarget, parentPath, type SkippedPath } from '../paths/names.js';
 import { whyCounterStays } from './decidedNumbers.js';
 import {
   findLaterFiles,
@@ -53,13 +53,7 @@ import {
 } from './laterFiles.js';
 import { findDrafts, refuseLoss } from './restoreDrafts.js';
 import { isRestoredPrivately, restoreFolders, withRestoredPrivacy } from './restorePrivacy.js';
-import {
-  foldersAbove,
-  prepareBackup,
-  writeSavedFile,
-  type Drafts,
-  type SavedVersion,
-} from './savedVersions.js';
+import { prepareBackup, writeSavedFile, type Drafts, type SavedVersion } from './savedVersions.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 import { endRace } from '../commit/endRace.js';
@@ -163,7 +157,7 @@ export async function restoreAt(
   const allowed = new Set(written.map(({ path }) => path));
   const only = new Set([
     ...allowed,
-    ...paths.flatMap(foldersAbove),
+    ...foldersAboveAny(paths),
     ...later.map(({ path }) => path).filter(isGone),
   ]);
   const options = { message, allowed, allowedSecrets: allowed, only, ...under };

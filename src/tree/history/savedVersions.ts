@@ -19,7 +19,7 @@ import {
 import type { ViewEntry } from '../../repo/view.js';
 import type { WorkCopy } from '../commit/workCopy.js';
 import { lastKnownPath } from '../paths/lastPath.js';
-import { matchesPathFilter, parentPath } from '../paths/names.js';
+import { foldersAboveAny, matchesPathFilter } from '../paths/names.js';
 import type { WorkDirStatus } from '../scan/uncommitted.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -96,7 +96,9 @@ export async function prepareBackup(
     isLink: stat.kind === 'symlink',
     executable: stat.executable,
     isPrivate: stat.isPrivate === true,
-    privateFolders: foldersAbove(path).filter((each) => statOf(dir, each)?.isPrivate === true),
+    privateFolders: [...foldersAboveAny([path])].filter(
+      (each) => statOf(dir, each)?.isPrivate === true,
+    ),
     ...(isOfCurrent && { editedHash: known.hash }),
   };
   const isNeeded = node === undefined || note.isLink;
@@ -105,12 +107,6 @@ export async function prepareBackup(
   await (isNeeded ? written : written.catch(rethrowIfBug));
   if (note.isLink) await storage.replace(saveAs, utf8(dir.readLink(path) ?? ''));
   return { saveAs };
-}
-
-/** The outermost comes first. */
-export function foldersAbove(path: string): readonly string[] {
-  const folder = parentPath(path);
-  return folder === '' ? [] : [...foldersAbove(folder), folder];
 }
 
 export function isCommitted(dir: WorkDir, known: TreeEntry | undefined): boolean {
@@ -176,7 +172,7 @@ export function writeSavedFile(
 ): void {
   const { storage } = replica.ports;
   const { path, isLink, executable, isPrivate, privateFolders } = note;
-  for (const folder of foldersAbove(path))
+  for (const folder of [...foldersAboveAny([path])].reverse())
     if (statOf(dir, folder) === null)
       dir.makeFolder(folder, { isPrivate: privateFolders.includes(folder) });
   if (isLink || statOf(dir, path)?.kind === 'symlink') dir.remove(path, backup);

@@ -3,7 +3,13 @@ import { orNull, type Advice } from '../../core/errors.js';
 import { shell, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { WorkDir } from '../../core/ports.js';
-import { baseName, isBelowAnyFolder, joinPath, parentPath } from '../paths/names.js';
+import {
+  baseName,
+  foldersAboveAny,
+  isBelowAnyFolder,
+  joinPath,
+  parentPath,
+} from '../paths/names.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import { patternOfPath } from './ignore.js';
 import type { DetectedMoves } from './moves.js';
@@ -44,10 +50,7 @@ export function newMarkersAbove(
   known: TreeEntries,
   paths: readonly string[],
 ): readonly Pick<ScannedItem, 'path' | 'type'>[] {
-  const folders = new Set<string>();
-  for (const path of paths)
-    for (let at = parentPath(path); at !== ''; at = parentPath(at)) folders.add(at);
-  return [...folders]
+  return [...foldersAboveAny(paths)]
     .flatMap((folder) => MARKER_FILES.map((name) => joinPath(folder, name)))
     .filter((path) => !known.has(path) && orNull(() => dir.stat(path)) !== null)
     .map((path) => ({ path, type: 'file' }));

@@ -1,5 +1,5 @@
 /** The moves on disk that no commit has recorded yet. */
-import { matchesPathFilter, parentPath } from '../paths/names.js';
+import { foldersAboveAny, matchesPathFilter, parentPath } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { Findings } from './moves.js';
 import type { UncommittedChange, WorkDirStatus } from './uncommitted.js';
@@ -30,14 +30,14 @@ export async function changesWithMoves(
  */
 export function withoutFoldersOfMoves({ found, moves }: Findings): Findings {
   if (moves.moved.size === 0) return { found, moves };
-  const targets = foldersAbove(moves.moved.keys());
+  const targets = foldersAboveAny(moves.moved.keys());
   const isNew = (path: string): boolean => !moves.moved.has(path) && !targets.has(path);
-  const needed = foldersAbove(found.added.map(({ path }) => path).filter(isNew));
+  const needed = foldersAboveAny(found.added.map(({ path }) => path).filter(isNew));
   const added = found.added.filter(
     ({ path }) => moves.moved.has(path) || !targets.has(path) || needed.has(path),
   );
   const sources = new Set([...moves.moved.values()].map(({ path }) => path));
-  const emptied = foldersAbove(sources);
+  const emptied = foldersAboveAny(sources);
   const vanished = found.vanished.filter(({ path }) => sources.has(path) || !emptied.has(path));
   return { found: { ...found, listed: [], added, vanished }, moves };
 }

@@ -12,7 +12,12 @@ import { say, type UserText } from '../../../core/phrase.js';
 import { declareTypes, folderPattern } from '../../../tree/fields/declareTypes.js';
 import { committedSchema, SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
 import { FormerPaths } from '../../../tree/paths/formerPath.js';
-import { joinPath, matchesPathFilter, whyUnsafePath } from '../../../tree/paths/names.js';
+import {
+  foldersAboveAny,
+  joinPath,
+  matchesPathFilter,
+  whyUnsafePath,
+} from '../../../tree/paths/names.js';
 import { isIgnored } from '../../../tree/scan/ruleFiles.js';
 import { committerOf } from '../../strong/commitLevel.js';
 import type { Context } from '../../workspace/context.js';
@@ -24,7 +29,6 @@ import { resolveTyped } from '../../../node/disk/nativePaths.js';
 import { readAtMost } from '../../../node/disk/readFile.js';
 import type { CommitOptions } from '../../../tree/commit/commitTypes.js';
 import { commitUnlessBranchSwitched, confirmBranchSwitch } from '../../remotes/gitBranch.js';
-import { foldersAbove } from '../../../tree/scan/renames.js';
 
 export interface TaskImportResult {
   readonly folder: string;
@@ -150,7 +154,7 @@ export async function importTasks(
 
 /** A commit of a new file needs the file's new folders, too. */
 function withFolders(paths: readonly string[]): ReadonlySet<string> {
-  return new Set([...paths, ...foldersAbove(paths)]);
+  return new Set([...paths, ...foldersAboveAny(paths)]);
 }
 
 function committedMark({ replica: { view } }: Repository, path: string): string | null {
