@@ -2,7 +2,7 @@
 import type { Storage } from '../../core/ports.js';
 import { key, type Tables } from '../index/tables.js';
 import type { ChunkStore } from './chunkStore.js';
-import { indexedChunkFiles, indexedChunksIn } from './packs.js';
+import { CHUNKS_FOLDER, indexedChunkFiles, indexedChunksIn } from './packs.js';
 
 /** While this file exists, the index may name files that a sweep has removed. */
 const FREEING_MARK = 'index/freeing';
@@ -26,7 +26,7 @@ export async function finishFreeing(
   chunks: ChunkStore,
 ): Promise<void> {
   const gone = new Set(indexedChunkFiles(tables));
-  for (const file of await storage.list('blobs')) gone.delete(file);
+  for (const file of await storage.list(CHUNKS_FOLDER)) gone.delete(file);
   for (const { hash } of indexedChunksIn(tables, gone)) tables.remove(key.packed(hash));
   // A repack may have written the files that replace them.
   await chunks.indexFiles();

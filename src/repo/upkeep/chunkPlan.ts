@@ -5,7 +5,6 @@
 import { getOrInsert } from '../../core/collections.js';
 import { unlessDamaged } from '../../core/errors.js';
 import { CHUNK_BYTES_MAX, LARGE_FILE_BYTES } from '../../core/limits.js';
-import type { NodeId } from '../../core/model/ids.js';
 import { roomFor, type Room } from '../../core/model/room.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import { currentBlobRefs } from '../blobs/wanted.js';
@@ -31,7 +30,6 @@ export interface DeclinedChunks {
 }
 
 interface MissingVersion {
-  readonly node: NodeId;
   readonly ref: BlobRef;
   readonly isCurrent: boolean;
   readonly hashes: readonly string[];
@@ -199,7 +197,7 @@ function missingVersions(replica: Replica, missing: ReadonlySet<string>) {
       const hashes = [...new Set(chunks.filter((hash) => missing.has(hash)))];
       if (hashes.length === 0) continue;
       const isCurrent = current.some(({ hash }) => hash === ref.hash);
-      versions.push({ node, ref, isCurrent, hashes, bytesPerChunk: ref.size / chunks.length });
+      versions.push({ ref, isCurrent, hashes, bytesPerChunk: ref.size / chunks.length });
     }
   }
   versions.sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent) || a.ref.size - b.ref.size);

@@ -92,7 +92,7 @@ export function missingBlobs({ view }: FoldedState): readonly BlobRef[] {
 }
 
 /** Whether a purge after the tag has erased a worknode that existed by then. */
-export function hasLostPurgedFiles(
+function hasLostPurgedFiles(
   { purges, index, history, strong }: ReplicaState,
   tagged: TagState,
   { frontier, strongIndex }: Pick<StateAtMoment, 'frontier' | 'strongIndex'>,
