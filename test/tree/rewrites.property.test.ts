@@ -47,6 +47,34 @@ describe('tree/text/rewrites', function () {
     assert.ok(!isRewrite(lines(many, 'old') + kept, kept));
   });
 
+  it('that go on during a conflict with a small edit make its listing no more than linear', async () => {
+    const world = await World.begin(1, 2);
+    const [ann, ben] = world.devices;
+    const save = async (device: Device, text: string) => {
+      world.passTime();
+      device.files.save(PATH, text);
+      await device.work.commit({ message: 'export' });
+    };
+    for (const day of ['sunday', 'monday']) await save(ann, lines(many, day));
+    await settle(world);
+    await save(ann, lines(many, 'tuesday'));
+    await save(ben, lines(many, 'monday').replace('monday 5\n', 'corrected\n'));
+    await world.sync(ben, ann);
+    const readsAfter = async (days: readonly string[]): Promise<number> => {
+      for (const day of days) await save(ben, lines(many, day));
+      const { groups } = ben.replica.fold;
+      const [read, counted] = [groups.op.bind(groups), { reads: 0 }];
+      groups.op = (...args) => (counted.reads++, read(...args));
+      const conflicts = listConflicts(ben.replica);
+      groups.op = read;
+      assert.match(lostIn(ben, conflicts[0]).join(), /corrected/);
+      return counted.reads;
+    };
+    const early = await readsAfter([...'abcde']);
+    const late = await readsAfter([...'fghijklmnopqrst']);
+    assert.ok(late < 4 * early, `${early} reads after 5 saves, ${late} after 20`);
+  });
+
   for (const seed of firstSeeds([12, 13, 14, 1, 2, 3, 4, 5, 6, 7, 8])) {
     it(`and small edits converge, and lose no version (seed ${seed})`, async () => {
       const world = await World.begin(seed, 3);

@@ -19,7 +19,7 @@ import { VersionAncestry } from './versionAncestry.js';
 import { makeFieldOp, registerOverwriteOp } from '../fields/fieldOps.js';
 import { wholeContentValue } from '../scan/readContent.js';
 import { renderNode } from '../text/renderFile.js';
-import { firstStampOfVersion } from '../text/versionAuthors.js';
+import { firstStampFinder } from '../text/versionAuthors.js';
 import { stampOfTextOp } from '../text/wholeTextWrites.js';
 import type { KeepingEdit } from './keepEdited.js';
 import { losersIn, opsEndingClashes, wholeValueIn, type WholeSide } from './wholeSides.js';
@@ -40,7 +40,7 @@ export function editedLosers(
   const listing = sides.filter(({ losers }) => losers.length > 0);
   if (listing.length === 0) return { editors: [], outdated };
   const ancestry = new VersionAncestry(replica, node, []);
-  const first = (at: Stamp): Stamp => firstStampOfVersion(replica, node, at);
+  const first = firstStampFinder(replica, node);
   const shownIn = (state: FoldedState): readonly Stamp[] =>
     lastEditsIn(replica, node, state).map(first);
   for (const side of listing) {
@@ -100,7 +100,7 @@ export function relistLosers(
     const listed = losers
       .filter(({ value }) => !sameValue(value, own.value))
       .sort((a, b) => compareStrings(a.at, b.at));
-    // The newest stamp that a write names says whose version it holds (`firstStampOfVersion`).
+    // The newest stamp that a write names says whose version it holds (`firstStampFinder`).
     const writes = [...listed, own].map(({ at, value }) => {
       const replaces = [at, ...entries.map((entry) => entry.at).filter((older) => older < at)];
       return makeFieldOp(replica, node, BODY_FIELD_PATH, register, { replaces, value });

@@ -17,7 +17,7 @@ import { bodyWriteOps, bytesOfWhole, hasContentConflict } from '../text/contentS
 import { baseOfEntry } from '../text/editedBase.js';
 import { isSmallEdit, textOfBytes } from '../text/mergeBytes.js';
 import { hasHadWholeText } from '../text/rewrites.js';
-import { firstStampOfVersion } from '../text/versionAuthors.js';
+import { firstStampFinder } from '../text/versionAuthors.js';
 import { stampOfTextOp } from '../text/wholeTextWrites.js';
 import { bytesBefore, wholeWriteWithHash } from '../write/mergeWholeContent.js';
 import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
@@ -41,8 +41,8 @@ export function bodyOpsKeepingRivals(
     const replaces = stampsOnDisk(replica, known);
     return [makeFieldOp(replica, node, BODY_FIELD_PATH, register, { replaces, value })];
   }
-  const authorOf = ({ at }: RegisterEntry): string =>
-    stampLog(firstStampOfVersion(replica, node, at));
+  const firstStampOf = firstStampFinder(replica, node);
+  const authorOf = ({ at }: RegisterEntry): string => stampLog(firstStampOf(at));
   const rivals = entries.filter((entry) => isRival(entry.value));
   // An export doesn't build on the version on disk. If that is its author's only one, it stays to be chosen.
   const isOnlyOfColleague = (entry: RegisterEntry): boolean =>

@@ -30,7 +30,7 @@ import { isKeepingOp } from './keepEdited.js';
 import { bytesOfWhole } from '../text/contentSides.js';
 import { isSmallEdit } from '../text/mergeBytes.js';
 import { fieldsShown, renderDocumentAtPath, renderNode, textFormOf } from '../text/renderFile.js';
-import { firstStampOfVersion, isWholeWrite } from '../text/versionAuthors.js';
+import { firstStampFinder, isWholeWrite } from '../text/versionAuthors.js';
 import { stampOfTextOp } from '../text/wholeTextWrites.js';
 
 /** What one change has done to the file. A large change has several commits. */
@@ -63,6 +63,7 @@ export class VersionAncestry {
   private readonly path: string;
   private readonly saveByCommit = new Map<string, Save>();
   private readonly ancestors: ReadonlyMap<FieldLoser, Ancestors>;
+  private firstStampOf: ((written: Stamp) => Stamp) | undefined;
 
   /** `sides` are the versions in conflict, with the stamps of their first authors. */
   constructor(
@@ -163,7 +164,9 @@ export class VersionAncestry {
   /** The save that first had the version of this write. */
   private firstSaveOf(at: Stamp): Save | undefined {
     const save = this.saveAt(at);
-    return save?.repeats ? this.saveAt(firstStampOfVersion(this.replica, this.node, at)) : save;
+    if (!save?.repeats) return save;
+    this.firstStampOf ??= firstStampFinder(this.replica, this.node);
+    return this.saveAt(this.firstStampOf(at));
   }
 
   /** An answer that keeps a version writes it again, and its undo may name that write. */

@@ -15,16 +15,17 @@ import type { Replica } from '../../repo/replica.js';
 import { isInRun } from '../history/autosaveRuns.js';
 import { commitsUndoneBy, isUndo } from '../history/undoMessage.js';
 import { hasHadWholeText } from '../text/rewrites.js';
-import { editsBeside, firstStampOfVersion } from '../text/versionAuthors.js';
+import { editsBeside, firstStampFinder } from '../text/versionAuthors.js';
 import { isFileWithoutStrongState } from '../text/contentSides.js';
 import { VersionAncestry } from '../commit/versionAncestry.js';
 
 export function withFirstAuthors(replica: Replica, node: NodeId, field: ShownField): ShownField {
   const isBody = field.path[0] === ATTRIBUTE.body && hasHadWholeText(replica, node);
+  const ofVersion = isBody && field.losers.length > 0 ? firstStampFinder(replica, node) : null;
   const firstStampOf = ({ at, value }: Pick<FieldLoser, 'at' | 'value'>): FieldLoser['at'] => {
     const commit = commitOfStamp(replica.history, at);
     const undone = commit === null ? [] : commitsUndoneBy(replica, commit);
-    if (undone.length === 0) return isBody ? firstStampOfVersion(replica, node, at) : at;
+    if (undone.length === 0) return ofVersion?.(at) ?? at;
     const first = [...liveOpsExceptText(replica, node)].findLast(({ op, ref, at: time }) => {
       if (op.op !== 'field' || op.type !== register.number || time >= at) return false;
       if (pathKey(op.path) !== pathKey(field.path)) return false;
@@ -32,7 +33,8 @@ export function withFirstAuthors(replica: Replica, node: NodeId, field: ShownFie
       const write = orNull(() => register.decode(op.arg, ref.log));
       return write !== null && sameValue(write.value, value);
     });
-    return isBody ? firstStampOfVersion(replica, node, first?.at ?? at) : (first?.at ?? at);
+    const written = first?.at ?? at;
+    return ofVersion?.(written) ?? written;
   };
   const losers = field.losers.map((loser): FieldLoser => {
     const at = firstStampOf(loser);
