@@ -3,6 +3,7 @@ import { SECRET_SCAN_BYTES } from '../../src/core/limits.js';
 import { encodeRecoveryKey } from '../../src/caps/recovery.js';
 import { maskSecrets, SECRET_CHARS_MAX, SECRET_FORMS } from '../../src/core/text/secretPatterns.js';
 import { lineOfSecret, secretsIn } from '../../src/tree/scan/fileSecrets.js';
+import { SecretCheck } from '../../src/tree/scan/secretCheck.js';
 
 const secretsOf = (path: string, content: string | Buffer, isPrivate = false) =>
   secretsIn({ path, isPrivate, pieces: () => [Buffer.from(content)] });
@@ -15,6 +16,24 @@ const BASE64 = 'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7'.repeat(2);
 const HEX = '0f1e2d3c'.repeat(8);
 const WORD = BASE64.slice(0, 48);
 const pem = (kind: string): string => join('-----BEGIN ', kind, '-----\n', BASE64, '\n');
+
+describe('tree/secrets: renewed keys', () => {
+  it('share one reading of the refused secrets', () => {
+    const read: string[] = [];
+    const storage = { readSync: (path: string) => (read.push(path), null) };
+    const check = new SecretCheck({ settings: { ports: { storage } }, committed: null });
+    const withKey = (number: number) => ({
+      path: 'a.conf',
+      pieces: () => [Buffer.from(join('npm', '_', WORD, `${number}\n`))],
+    });
+    for (const number of [1, 2, 3])
+      assert.equal(
+        check.inContent(withKey(number), () => [withKey(0)]),
+        null,
+      );
+    assert.deepEqual(read, ['tree/refused-secrets.json']);
+  });
+});
 
 describe('tree/secrets: what is refused', () => {
   for (const name of ['.env', '.env.local', '.ENV.production', '.env.examples']) {

@@ -13,8 +13,11 @@ const REMEMBERED_MAX = 1_000;
 
 const checksumOf = (secret: string): number => crc32c(utf8(secret));
 
-export function wasRefused(storage: Storage, secret: string): boolean {
-  return readJsonList<number>(storage, RECORD_PATH).includes(checksumOf(secret));
+/** The result reads the record once, when it is first asked. */
+export function refusedTest(storage: Storage): (secret: string) => boolean {
+  let checksums: ReadonlySet<number> | undefined;
+  return (secret) =>
+    (checksums ??= new Set(readJsonList<number>(storage, RECORD_PATH))).has(checksumOf(secret));
 }
 
 export async function rememberRefusedSecrets(

@@ -13,9 +13,9 @@ import type { Replica } from '../../repo/replica.js';
 import { isMedia } from './largeFiles.js';
 import { renderNode } from '../text/renderFile.js';
 import { allowSecretsCommand, secretAllowance, type CopySettings } from './allowedSecrets.js';
-import { encryptionTest, readEncryptedFiles, type EncryptedFile } from './encryptedFiles.js';
+import { encryptionTest, readEncryptedFiles } from './encryptedFiles.js';
 import { secretsIn, versionOnDisk, type CheckedFile, type LikelySecret } from './fileSecrets.js';
-import { wasRefused } from './refusedSecrets.js';
+import { refusedTest } from './refusedSecrets.js';
 
 export interface FoundSecret {
   readonly path: string;
@@ -83,10 +83,13 @@ export interface CheckedCopy {
 /** Make a new one for each commit, since it remembers what it has read. */
 export class SecretCheck {
   private filterOf: ReturnType<typeof encryptionTest> | undefined;
-  private encrypted: readonly EncryptedFile[] = [];
+  private shared: ReadonlySet<string> = new Set();
   private committedSecrets: ReadonlySet<string> | undefined;
+  private readonly wasRefused: ((secret: string) => boolean) | undefined;
 
-  constructor(private readonly copy: CheckedCopy) {}
+  constructor(private readonly copy: CheckedCopy) {
+    this.wasRefused = copy.settings.ports && refusedTest(copy.settings.ports.storage);
+  }
 
   /** Both `inContent` and `encryptedByGit`. */
   find(file: CheckedFile, earlier?: EarlierVersions): LikelySecret | null {
@@ -95,12 +98,7 @@ export class SecretCheck {
 
   /** The first secret that the name or the content adds to the history. */
   inContent(file: CheckedFile, earlier?: EarlierVersions): LikelySecret | null {
-    const { ports } = this.copy.settings;
-    const added = secretsAddedTo(
-      file,
-      earlier,
-      ports && ((text) => wasRefused(ports.storage, text)),
-    );
+    const added = secretsAddedTo(file, earlier, this.wasRefused);
     if (added.length === 0 || this.isAllowed(file.path)) return null;
     const isNew = ({ text }: LikelySecret): boolean =>
       text === undefined || !(this.committedSecrets ??= this.searchCommitted()).has(text);
@@ -111,15 +109,16 @@ export class SecretCheck {
   encryptedByGit(path: string, isEdit: boolean): LikelySecret | null {
     const { dir, settings, changedPaths, isImport } = this.copy;
     if (this.filterOf === undefined) {
-      this.encrypted = settings.ports ? readEncryptedFiles(settings.ports.storage) : [];
-      const recorded = new Map(this.encrypted.map((file) => [file.path, file.filter]));
+      const encrypted = settings.ports ? readEncryptedFiles(settings.ports.storage) : [];
+      this.shared = new Set(encrypted.flatMap((file) => (file.isShared ? file.path : [])));
+      const recorded = new Map(encrypted.map((file) => [file.path, file.filter]));
       this.filterOf = isImport
         ? (each) => recorded.get(each) ?? null
-        : encryptionTest(dir, this.encrypted, changedPaths?.());
+        : encryptionTest(dir, encrypted, changedPaths?.());
     }
     const filter = this.filterOf(path);
     if (filter === null || this.isAllowed(path)) return null;
-    const isShared = isEdit && this.encrypted.some((file) => file.isShared && file.path === path);
+    const isShared = isEdit && this.shared.has(path);
     return isShared ? null : { kind: `a secret that Git encrypts (filter=${filter})` };
   }
 
