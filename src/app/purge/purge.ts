@@ -195,8 +195,9 @@ async function checkKeptFiles(
   paths: readonly string[],
   forced: readonly string[],
 ): Promise<void> {
+  const [kept, allowed] = [new Set(paths), new Set(forced)];
   const secrets = (await own.status(paths)).refused.flatMap(({ path, looksLike }) =>
-    looksLike !== undefined && paths.includes(path) && !forced.includes(path)
+    looksLike !== undefined && kept.has(path) && !allowed.has(path)
       ? { path, looksLike, isEdit: true }
       : [],
   );

@@ -9,9 +9,9 @@ import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   type SkippedPath,
+  foldersAboveAny,
   isAtOrBelow,
   isBelowAnyFolder,
-  matchesPathFilter,
 } from '../paths/names.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -94,11 +94,9 @@ export function doubtedNewPaths(
   const asFolders = typed.map((path) => ({ path, type: 'folder' as const }));
   const meant = new Set(hooks!.doubtedPaths(dir, asFolders).map(({ path }) => path));
   const all = new Set(doubted.map(({ path }) => path));
+  const withTyped = new Set([...typed, ...foldersAboveAny(typed)]);
   return doubted.filter(
-    ({ path }) =>
-      !isBelowAnyFolder(path, all) &&
-      !isAtOrBelow(path, meant) &&
-      !typed.some((each) => matchesPathFilter(each, [path])),
+    ({ path }) => !isBelowAnyFolder(path, all) && !isAtOrBelow(path, meant) && !withTyped.has(path),
   );
 }
 

@@ -39,11 +39,12 @@ export function findLaterFiles(
   const removable = new Set<string>();
   const kept: SkippedPath[] = [];
   const explained = new Set<string>();
+  const named = new Set(tops);
   for (const path of [...later.keys()].sort().reverse()) {
     const entry = later.get(path) ?? null;
     if ((entry !== null && omitted.has(entry)) || statOf(dir, path) === null) continue;
     const why =
-      (entry === null || tops.includes(path) ? null : whyCounterStays(replica, past, entry)) ??
+      (entry === null || named.has(path) ? null : whyCounterStays(replica, past, entry)) ??
       whyKept(work, state, { path, node: entry?.node, isDraft: drafts.has(path) }, removable);
     if (why === null) removable.add(path);
     else {

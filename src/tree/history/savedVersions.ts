@@ -130,7 +130,9 @@ export async function listSavedFiles(
     const path = byHash.get(pathHash) ?? readSavedNote(storage, file)?.path;
     return path === undefined ? [] : { file, path };
   });
-  const missing = paths.find((top) => !found.some(({ path }) => matchesPathFilter(path, [top])));
+  const saved = found.map(({ path }) => path);
+  const withSaved = new Set([...saved, ...foldersAboveAny(saved)]);
+  const missing = paths.find((top) => (top === '' ? saved.length === 0 : !withSaved.has(top)));
   if (missing === undefined) return found.filter(({ path }) => matchesPathFilter(path, paths));
   throw new WnError('not_found', `no replaced version of ${missing || '.'} is kept`, {
     hint: say`what was committed comes back with: ${wn('restore', [asTyped('PATH')], { at: 'REV' })}`,
