@@ -1,6 +1,6 @@
 /** Runs the built `wn` as a process, the way a script would. */
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { execFileSync, spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -42,6 +42,34 @@ export function startWn(args: readonly string[], options: RunOptions = {}) {
   return start([BIN, ...args], options);
 }
 
+/** Installs the commands of the built program in `folder`, for every user. Returns its `wn.js`. */
+export function copyProgram(folder: string): string {
+  const filter = (source: string): boolean =>
+    !/dist\/(standalone|library|board)[^/]*$/.test(source);
+  for (const part of ['bin', 'dist', 'package.json', 'oclif.manifest.json'])
+    cpSync(join(ROOT, part), join(folder, part), { recursive: true, filter });
+  execFileSync('chmod', ['-R', 'a+rX', folder]);
+  return join(folder, 'bin/wn.js');
+}
+
+let openProgram: string | undefined;
+
+/**
+ * The last words of a launcher that changes the user or root's rights. They start a copy of the
+ * program, because the checkout may be in a home that only its owner can enter.
+ */
+export function fromOpenCopy(node = process.execPath): readonly string[] {
+  openProgram ??= copyProgram(folderUntilExit('wn-program-'));
+  // The launcher gets Node.js and the usual program first.
+  return ['sh', '-c', 'program=$1; shift 3; cd /; exec "$0" "$program" "$@"', node, openProgram];
+}
+
+function folderUntilExit(prefix: string): string {
+  const folder = mkdtempSync(join(tmpdir(), prefix));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
 /** The commands of `probe.ts`, run by the same `main`. */
 export function startProbe(args: readonly string[], options: RunOptions = {}) {
   probeBundle ??= bundleProbe();
@@ -52,9 +80,7 @@ let probeBundle: string | undefined;
 
 /** Bundled, because a process that compiles TypeScript takes two seconds to start. */
 function bundleProbe(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'wn-probe-'));
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  const outfile = join(folder, 'probe.cjs');
+  const outfile = join(folderUntilExit('wn-probe-'), 'probe.cjs');
   buildSync({
     absWorkingDir: ROOT,
     entryPoints: ['test/cli/probe.ts'],

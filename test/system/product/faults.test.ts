@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { finished, ROOT, startWn } from '../../support/program.js';
+import { finished, fromOpenCopy, ROOT, startWn } from '../../support/program.js';
 import { smallDisk, type SmallDisk } from '../../conform/tempdir.js';
 import { skip } from '../../support/skip.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch, twoDevices } from '../../support/device.js';
@@ -128,7 +128,7 @@ describe('faults of files and processes', function () {
   it('a file that may not be read is left out by name, the rest is taken, nothing is deleted', async function () {
     const without = ['--bounding-set=-dac_override,-dac_read_search', '--inh-caps=-all'];
     const isRoot = process.getuid?.() === 0;
-    const prefix = isRoot ? ['setpriv', ...without] : [];
+    const prefix = isRoot ? ['setpriv', ...without, ...fromOpenCopy()] : [];
     if (isRoot && spawnSync('setpriv', [...without, 'true']).status !== 0) {
       skip(this, 'the superuser reads everything, and setpriv(1) is not here to stop that');
     }

@@ -1,17 +1,18 @@
 /** The workspaces that an anchor hosts, changed by its operator beside the running process. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { AnchorFolder } from '../../../src/app/servers/anchorFolder.js';
 import { HostedWorkspacePool } from '../../../src/app/servers/anchorWorkspaces.js';
-import { allowWorkspace } from '../../../src/app/servers/operate.js';
+import { allowWorkspace, listWorkspaces } from '../../../src/app/servers/operate.js';
+import { nullOn } from '../../../src/core/errors.js';
 import { parseId } from '../../../src/core/model/ids.js';
 import { nodeClock } from '../../../src/node/clock.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { skip } from '../../support/skip.js';
 import { memoryContext } from '../../cli/memory.js';
-import { ROOT } from '../../support/program.js';
+import { copyProgram } from '../../support/program.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 
 const NOBODY = 65_534;
@@ -57,40 +58,29 @@ describe('a workspace that an anchor hosts', function () {
     await hosts.pool.closeAll();
   });
 
-  it('belongs to whom the root belongs to, when the superuser allows it', async function () {
+  it('belongs to whom the root belongs to, if that user can read the program', async function () {
     if (process.getuid?.() !== 0) return skip(this, 'only the superuser can give a folder away');
     fs.chmodSync(folder, 0o711);
     fs.chownSync(root, NOBODY, NOBODY);
-    await allow('1w');
-    const all = fs.readdirSync(root, { recursive: true, encoding: 'utf8' });
-    assert.ok(all.length > 5);
-    for (const path of all) assert.equal(fs.statSync(join(root, path)).uid, NOBODY, path);
-    assert.equal(process.geteuid?.(), 0);
-    return undefined;
-  });
-
-  it('is not begun where the owner could not read the program', async function () {
-    if (process.getuid?.() !== 0) return skip(this, 'only the superuser can give a folder away');
-    fs.chmodSync(folder, 0o711);
-    fs.chownSync(root, NOBODY, NOBODY);
-    const program = join(folder, 'program');
-    fs.mkdirSync(program, { mode: 0o700 });
-    for (const part of ['bin', 'dist', 'package.json']) {
-      fs.cpSync(join(ROOT, part), join(program, part), { recursive: true });
-    }
-    fs.symlinkSync(join(ROOT, 'node_modules'), join(program, 'node_modules'));
-    const ticket = join(folder, 'ticket');
+    const [installed, ticket] = [join(folder, 'program'), join(folder, 'ticket')];
     await desk.json(['invite', '--act', 'read', '--via', '/nowhere', '--out', ticket]);
-    const line = [join(program, 'bin/wn.js'), 'anchor', 'allow', ticket, '--root', root];
+    const line = [copyProgram(installed), 'anchor', 'allow', ticket, '--root', root];
+
+    fs.chmodSync(installed, 0o700);
     const { stderr } = spawnSync(process.execPath, line, { encoding: 'utf8' });
     assert.match(stderr, /as the owner of .*\nhint: nothing was changed; install wn where/);
     assert.deepEqual(fs.readdirSync(root), []);
-    // The copy borrows the checkout's modules, which may be closed to that user, too.
-    const modules = ['-r', join(ROOT, 'node_modules/yaml')];
-    if (spawnSync('test', modules, { uid: NOBODY, gid: NOBODY }).status !== 0) return undefined;
-    execFileSync('chmod', ['-R', 'a+rX', program]);
+
+    fs.chmodSync(installed, 0o755);
     const again = spawnSync(process.execPath, line, { encoding: 'utf8' });
     assert.match(again.stdout, /^hosted: /, again.stderr);
+    const all = fs.readdirSync(root, { recursive: true, encoding: 'utf8' });
+    assert.ok(all.length > 5);
+    for (const path of all) assert.equal(fs.statSync(join(root, path)).uid, NOBODY, path);
+
+    // A process is root again afterwards, whether or not that user can read the checkout.
+    await listWorkspaces(context, root).catch(nullOn('unreadable'));
+    assert.equal(process.geteuid?.(), 0);
     return undefined;
   });
 

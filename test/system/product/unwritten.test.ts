@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { fromOpenCopy } from '../../support/program.js';
 import { skip } from '../../support/skip.js';
 import {
   type Device,
@@ -31,7 +32,7 @@ describe('what can’t be written out', function () {
     }
     folder = scratch();
     [a, b] = await twoDevices(folder);
-    if (isRoot) b = b.startedBy(BOUND);
+    if (isRoot) b = b.startedBy([...BOUND, ...fromOpenCopy()]);
   });
   afterEach(() => {
     if (folder === undefined) return;

@@ -8,6 +8,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Device, discard, scratch } from '../../support/device.js';
+import { fromOpenCopy } from '../../support/program.js';
 import { Sshd } from '../support/sshd.js';
 import { copyNode } from './copyNode.js';
 
@@ -123,18 +124,14 @@ async function withoutAccount(top: string): Promise<void> {
   fs.writeFileSync(join(top, 'home/.ssh/known_hosts'), sshd.knownHost);
   run(`mkdir tmp; chown -R ${STRANGER} . ; chmod 555 home; chown -R 0 sshd`, top);
   run('mkdir sshd/folder; git init --bare sshd/git', top);
-  const as = (variables: string): Device =>
+  const as = (...variables: string[]): Device =>
     desk.startedBy([
       ...['setpriv', `--reuid=${STRANGER}`, `--regid=${STRANGER}`, '--clear-groups'],
-      ...[
-        'sh',
-        '-c',
-        `shift; exec env -i PATH=/usr/bin:/bin TMPDIR=$0/tmp ${variables} $0/node/bin/node "$@"`,
-      ],
-      top,
+      ...['env', '-i', 'PATH=/usr/bin:/bin', `TMPDIR=${top}/tmp`, ...variables],
+      ...fromOpenCopy(join(top, 'node/bin/node')),
     ]);
   try {
-    await work(as(''), join(top, 'peer'));
+    await work(as(), join(top, 'peer'));
     run('rm -r tmp/*', top);
     await workAgain(as('HOME=/'));
     const withKeys = as(`HOME=${top}/home`);
