@@ -7,14 +7,15 @@ import { hasFormsMark, markForms } from './config/configFiles.js';
 import type { Chunk } from './history/transfer.js';
 import { key } from './index/tables.js';
 import type { Replica } from './replica.js';
-import { withoutFailedTrials } from './upkeep/chunkPlan.js';
 
 /** See `Replica.takeBlobs`. */
 export async function takeChunks(replica: Replica, received: readonly Chunk[]): Promise<number> {
+  const { blobs, wanted } = replica;
   let allRefused = 0;
-  for (const { chunks, refused } of checkReceived(replica.blobs, received)) {
+  for (const { chunks, refused } of checkReceived(blobs, received)) {
     allRefused += refused;
-    const kept = await replica.wanted.divert(withoutFailedTrials(replica, chunks));
+    // Leaves out the chunks that an anchor has only tried, and has no use for.
+    const kept = await wanted.divert(chunks.filter((chunk) => wanted.trials.note(chunk)));
     if (kept.length > 0) await storeChecked(replica, kept);
   }
   return allRefused;

@@ -22,6 +22,7 @@ import { fieldState, type NodeFieldStates } from '../../crdt/registry.js';
 import type { Chunk } from '../history/transfer.js';
 import { key, type Tables } from '../index/tables.js';
 import { decodeBlobRef, type BlobRef, type Blobs } from './blobs.js';
+import { ShrinkTrials } from './shrinkTrials.js';
 
 export const WANTED_CHUNK = Uint8Array.of(0);
 /** A chunk that lists the chunks of a file. */
@@ -94,6 +95,8 @@ export class MissingChunkTracker {
   readonly atNoRemote = new Set<string>();
   /** The last blobs that this process has noted, oldest first. A repack finds new chunks by them. */
   readonly recentWrites: BlobWrite[] = [];
+  /** The chunks that an anchor without room asks for on trial (`upkeep/chunkPlan.ts`). */
+  readonly trials = new ShrinkTrials();
   /** Wanted chunks that this process has seen, older versions first, since deltas build on those. */
   private readonly inOrder = new Set<string>();
   private isReplaying = false;

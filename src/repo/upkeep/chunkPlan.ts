@@ -12,8 +12,6 @@ import { settingOf } from '../config/setting.js';
 import { key } from '../index/tables.js';
 import type { Replica } from '../replica.js';
 import { bodyChangesByNode } from './largeFiles.js';
-import type { CheckedChunk } from '../blobs/transfer.js';
-import { ShrinkTrials } from './shrinkTrials.js';
 
 /** More chunks of small files than this count as large data. */
 const FEW_CHUNKS_MAX = 16;
@@ -43,17 +41,7 @@ export function chunkPlanOf(replica: Replica): ChunkPlan | null {
   return getOrInsert(planners, replica, () => new ChunkPlanner(replica)).plan();
 }
 
-/** Leaves out the chunks that an anchor has only tried, and has no use for. */
-export function withoutFailedTrials(
-  replica: Replica,
-  chunks: readonly CheckedChunk[],
-): readonly CheckedChunk[] {
-  const trials = planners.get(replica)?.trials;
-  return chunks.filter((chunk) => trials?.note(chunk) ?? true);
-}
-
 class ChunkPlanner {
-  readonly trials = new ShrinkTrials();
   /** An upper bound for the missing bytes, and `notedBytes` of that moment. */
   private bound: { readonly bytes: number; readonly notedBytes: number } | null = null;
   private indexState = '';
@@ -77,11 +65,11 @@ class ChunkPlanner {
     const { bound } = this;
     const bytesMax = bound === null ? Infinity : bound.bytes + notedBytes - bound.notedBytes;
     if (bytesMax * factor <= room.largeBytes) {
-      this.trials.clear();
+      this.replica.wanted.trials.clear();
       return (this.last = null);
     }
     if (this.last?.holdsFor(room) !== true) {
-      this.last = new ChunkPlan(this.replica, room, factor, this.trials);
+      this.last = new ChunkPlan(this.replica, room, factor);
       this.bound = { bytes: this.last.missingBytes, notedBytes };
     }
     return this.last.declined.samples.length === 0 ? null : this.last;
@@ -102,9 +90,9 @@ class ChunkPlan {
     private readonly replica: Replica,
     room: Room,
     factor: number,
-    private readonly trials: ShrinkTrials,
   ) {
     const { wanted, blobs } = replica;
+    const { trials } = wanted;
     trials.clear();
     this.changes = wanted.changes;
     this.leastRoomBytes = room.largeBytes;
@@ -158,7 +146,7 @@ class ChunkPlan {
     for (const hash of wanted.requested()) if (hashes.size < limit) hashes.add(hash);
     for (let at = this.next; at < this.chosen.length && hashes.size < limit; at++)
       if (!blobs.holds(this.chosen[at]!)) hashes.add(this.chosen[at]!);
-    for (const hash of this.trials.open.keys()) if (hashes.size < limit) hashes.add(hash);
+    for (const hash of wanted.trials.open.keys()) if (hashes.size < limit) hashes.add(hash);
     return [...hashes];
   }
 
@@ -172,7 +160,7 @@ class ChunkPlan {
     const isOvertaken = this.usesLargeRoom && largeBytes < 0;
     const hasMoreRoom = largeBytes >= this.leastRoomBytes + FREED_BYTES_MIN;
     const isSame = wanted.changes === this.changes && quotaBytes === this.declined.quotaBytes;
-    return isSame && !this.trials.areDone && !isCarriedOut && !isOvertaken && !hasMoreRoom;
+    return isSame && !wanted.trials.areDone && !isCarriedOut && !isOvertaken && !hasMoreRoom;
   }
 }
 

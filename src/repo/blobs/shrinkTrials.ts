@@ -4,7 +4,7 @@
  */
 import { setBounded } from '../../core/collections.js';
 import { CHUNK_BYTES_MAX } from '../../core/limits.js';
-import type { CheckedChunk } from '../blobs/transfer.js';
+import type { CheckedChunk } from './transfer.js';
 
 /** Bounds the bytes that devices send in vain to an anchor that has no room for their photos. */
 const RAW_VERSIONS_MAX = 64;
