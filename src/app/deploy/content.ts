@@ -22,6 +22,7 @@ import type { Repository } from '../workspace/repository.js';
 import type { Build } from './build.js';
 import { refuseLateApproval, refuseOvertaken, refuseUndoneVersions } from './buildOrder.js';
 import { PATHS_NAMED_MAX, type Deployment } from './deployment.js';
+import { refuseLostHotFix } from './hotFixes.js';
 import { mixStates, UnnamedPathsError, withId, type MixedState } from './mix.js';
 import type { BuildMove } from './releases.js';
 import { requireNewServers } from './servers.js';
@@ -137,6 +138,7 @@ async function planBuild(deployment: Deployment, order: ReleaseOrder): Promise<R
     );
     refuseLateApproval(deployment, name, passed.at(-1)!.move.hlc, taken);
   }
+  if (build !== null) await refuseLostHotFix(deployment, name, paths.folder, build.files);
   if (hasParts(trial.stored)) await requireNewServers(deployment, order.areServersNew);
   const from = passed
     .map(({ record }) => record.tags.at(-1)!)
@@ -274,6 +276,8 @@ async function planPromotion(deployment: Deployment, order: ReleaseOrder): Promi
     parts.some((part) => part.record.folder === each.record.folder);
   refuseLateApproval(deployment, name, releases.passed(name).findLast(isPart)!.move.hlc, taken);
   refuseUndoneVersions(deployment, record, source, taken);
+  for (const each of foldersOfRelease(record))
+    await refuseLostHotFix(deployment, name, each, exactFilesOf(openState(replica, source), each));
   if (hasParts(stored)) await requireNewServers(deployment, order.areServersNew);
   return {
     record,
