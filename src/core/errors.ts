@@ -257,6 +257,8 @@ export interface Advice {
   readonly repair?: UserText;
   /** Present if the cause ends when another program is done with a file. */
   readonly isInUse?: true;
+  /** Present if a change waits for the group: it needs a strong commit, is in a pending one, or has lost a race. */
+  readonly cause?: 'strong' | 'pending' | 'race';
 }
 
 export type AdviceWithRepair = Advice & { readonly repair: UserText };
@@ -273,7 +275,8 @@ class AdviceText extends Phrase {
 }
 
 export function adviceText(advice: Advice): UserText {
-  return advice.repair === undefined && !advice.isInUse ? advice.message : new AdviceText(advice);
+  const isPlain = advice.repair === undefined && !advice.isInUse && !advice.cause;
+  return isPlain ? advice.message : new AdviceText(advice);
 }
 
 /** The parts of an `adviceText`. Any other text is all message. */

@@ -11,7 +11,6 @@ import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { heldEditsAmong } from '../../tree/commit/heldEdits.js';
 import { ownOverruledCommits, readLostNotes } from '../../tree/commit/lostNotes.js';
-import { IN_PENDING_COMMIT } from '../../tree/commit/pendingParts.js';
 import type { StatusOptions } from '../../tree/commit/readStatus.js';
 import {
   isBelowAnyFolder,
@@ -139,7 +138,7 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     ...(files.disputedTogether ? [disputedFilesFinding(files.disputedTogether)] : []),
     ...leftOut
       .filter(({ kind }) => hasRight || kind !== 'denied')
-      .filter(({ why, waitsFor }) => !waitsFor && adviceOf(why).message !== IN_PENDING_COMMIT)
+      .filter(({ why, waitsFor }) => !waitsFor && adviceOf(why).cause !== 'pending')
       .map(outsideCommitFinding),
     ...waitingFindings(leftOut.filter(({ waitsFor }) => waitsFor !== undefined)),
     ...pendingCommits.map((each) => pendingCommitFinding(each, replica.ports.clock.wallMs())),

@@ -5,18 +5,12 @@ import { showWallTime } from '../../core/model/hlc.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
 import { reopenedPaths } from '../../tree/commit/lostNotes.js';
-import { LOST_A_RACE } from '../../tree/commit/lostRace.js';
 import type { NamedFile, PendingCommit } from '../../tree/race/pendingCommits.js';
 import { findPendingCommits } from '../../tree/commit/pendingFiles.js';
-import { IN_PENDING_COMMIT, withoutRepeated } from '../../tree/commit/pendingParts.js';
+import { inPendingCommit, withoutRepeated } from '../../tree/commit/pendingParts.js';
 import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
-import {
-  isAtOrBelow,
-  matchesPathFilter,
-  skippedPath,
-  type SkippedPath,
-} from '../../tree/paths/names.js';
+import { isAtOrBelow, matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
 import { movesAmong } from '../../tree/scan/renames.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { compareWithDisk, statIfReadable } from '../../tree/write/onDisk.js';
@@ -221,13 +215,12 @@ export async function withPendingHints(
     open.map((one) => [one, say`${heldBackText(one, nowMs)}; ${waysOut(one)}`]),
   );
   return leftOut.map((each) => {
-    const { message } = adviceOf(each.why);
+    const { cause } = adviceOf(each.why);
     const commit = commitOf.get(each.path);
-    if (message === LOST_A_RACE) return each;
+    if (cause === 'race') return each;
     if (commit === undefined) return ofOthers.get(each.path) ?? each;
-    if (message !== IN_PENDING_COMMIT && !bound.has(each.path)) return each;
-    const advice = { message: IN_PENDING_COMMIT, repair: waysOut(commit) };
-    return { ...skippedPath(each.path, advice), pending: lines.get(commit)! };
+    if (cause !== 'pending' && !bound.has(each.path)) return each;
+    return { ...inPendingCommit(each.path, waysOut(commit)), pending: lines.get(commit)! };
   });
 }
 

@@ -17,7 +17,6 @@ import { compareWithDisk } from '../write/onDisk.js';
 import type { TrackedFolder } from '../write/plan.js';
 import { changesNeedingStrong, type Files } from './boundFiles.js';
 import type { CommitOptions } from './commitTypes.js';
-import { IN_PENDING_COMMIT } from './pendingParts.js';
 import { findRevertingPaths } from './revertedFiles.js';
 
 const RECORD_PATH = 'tree/held-edits.json';
@@ -79,7 +78,7 @@ export async function besideHeldEdits(
 
   const refused = findings.found.refused.filter(
     ({ guard, why }) =>
-      guard === 'secret' || guard === 'stale' || adviceOf(why).message === IN_PENDING_COMMIT,
+      guard === 'secret' || guard === 'stale' || adviceOf(why).cause === 'pending',
   );
   const causes = [...refused.map(({ path }) => path), ...needsStrong, ...older].filter(isProgram);
   const held: HeldEdit[] = [

@@ -43,7 +43,9 @@ export function refusesOwned(
 }
 
 export function leaveOutDisputed({ refused }: RecordState, path: string): void {
-  refused.push(skippedPath(path, { message: LOST_A_RACE, repair: toDecideAt(path) }));
+  refused.push(
+    skippedPath(path, { message: LOST_A_RACE, repair: toDecideAt(path), cause: 'race' }),
+  );
 }
 
 /** A file that the group has made or changed at the path of a new one, and that waits to be written. */

@@ -3,7 +3,7 @@
  * automatic commit leaves its files out. A commit that a person has typed takes them, and says so.
  */
 import { wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
 import { skippedPath, type SkippedPath } from '../paths/names.js';
 import { withoutChanges } from '../scan/leftOut.js';
@@ -21,8 +21,6 @@ import {
 } from '../race/pendingCommits.js';
 import { findPendingCommits, mayBeChangedTest } from './pendingFiles.js';
 
-export const IN_PENDING_COMMIT = 'is part of a pending commit';
-
 /** What a commit has taken of a pending one. */
 export interface PendingPart {
   readonly message: string | null;
@@ -31,9 +29,11 @@ export interface PendingPart {
   readonly left: readonly string[];
 }
 
-export function inPendingCommit(path: string): SkippedPath {
-  const repair = say`to see how to commit or drop it: ${wn('status')}`;
-  return skippedPath(path, { message: IN_PENDING_COMMIT, repair });
+export function inPendingCommit(
+  path: string,
+  repair: UserText = say`to see how to commit or drop it: ${wn('status')}`,
+): SkippedPath {
+  return skippedPath(path, { message: 'is part of a pending commit', repair, cause: 'pending' });
 }
 
 /** The findings that a commit may take, and the pending commits with their changed files. Needs the lock. */
@@ -54,7 +54,13 @@ export async function besidePendingCommits(
     // The rename of a folder waits for its files anyway, and gets its own reason.
     const folders = foldersAbove(held);
     const files = [...held].filter((path) => !folders.has(path)).sort();
-    return { ...withoutChanges(findings, files.map(inPendingCommit)), pending: [] };
+    return {
+      ...withoutChanges(
+        findings,
+        files.map((path) => inPendingCommit(path)),
+      ),
+      pending: [],
+    };
   }
   const isChanged = mayBeChangedTest(places);
   const pending = all.map(({ commit }) => ({ ...commit, files: commit.files.filter(isChanged) }));

@@ -65,7 +65,7 @@ export function leftOutAsDisputed(disputes: readonly RaceDispute[]): readonly Sk
   );
   return [...new Set(disputes.map(({ path }) => path))].map((path) => {
     const repair = withNumbers.has(path) ? toDecideAt(path) : choicesAt(path);
-    return skippedPath(path, { message: LOST_A_RACE, repair });
+    return skippedPath(path, { message: LOST_A_RACE, repair, cause: 'race' });
   });
 }
 

@@ -1,11 +1,9 @@
 /** The uncommitted changes that only the group can take, each with the user's next step. */
 import { adviceOf, orNull } from '../../core/errors.js';
-import { printText } from '../../core/phrase.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import { findPendingCommits } from '../commit/pendingFiles.js';
-import { IN_PENDING_COMMIT, inPendingCommit } from '../commit/pendingParts.js';
-import { ONLY_STRONG } from '../fields/owned.js';
+import { inPendingCommit } from '../commit/pendingParts.js';
 import { skippedPath, type SkippedPath } from '../paths/names.js';
 import {
   filesForOneAnswer,
@@ -75,7 +73,7 @@ async function withoutEndedPending(
   work: WorkCopyWithoutCommit,
   refused: readonly SkippedPath[],
 ): Promise<readonly SkippedPath[]> {
-  const wasPending = ({ why }: SkippedPath): boolean => adviceOf(why).message === IN_PENDING_COMMIT;
+  const wasPending = ({ why }: SkippedPath): boolean => adviceOf(why).cause === 'pending';
   if (!refused.some(wasPending)) return refused;
   const changed = new Set((await work.status()).changes.map(({ path }) => path));
   return refused.filter((each) => !wasPending(each) || changed.has(each.path));
@@ -88,7 +86,7 @@ async function withReleasesExplained(
 ): Promise<readonly SkippedPath[]> {
   const { view } = work.replica;
   const mayBeReleased = ({ path, why }: SkippedPath): boolean => {
-    const entry = printText(adviceOf(why).message).startsWith(ONLY_STRONG) && view.entry(path);
+    const entry = adviceOf(why).cause === 'strong' && view.entry(path);
     const fields = entry ? view.record(entry.node).strong?.fields.values() : undefined;
     return [...(fields ?? [])].some(({ released }) => released !== null);
   };

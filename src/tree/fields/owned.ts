@@ -14,8 +14,6 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { skippedPath, type SkippedPath } from '../paths/names.js';
 
-export const ONLY_STRONG = 'only strong commits can change';
-
 /** Why writes to these paths would have no effect; null if they would have one. */
 export function whyWriteIgnored(
   strong: StrongNode | null,
@@ -24,7 +22,7 @@ export function whyWriteIgnored(
   const owned = strong === null ? undefined : written.find((path) => isOwned(strong, path));
   if (owned === undefined) return null;
   const what = typeof owned[0] === 'string' ? owned.join('.') : 'its content';
-  return `${ONLY_STRONG} ${what}`;
+  return `only strong commits can change ${what}`;
 }
 
 /** A change that an ordinary commit leaves out. */
@@ -43,7 +41,7 @@ export function withStrongCommitHints(needs: readonly StrongNeed[]): readonly Sk
     const paths = needs.length > PATHS_IN_HINT_MAX ? [path] : needs.map((each) => each.path);
     const commit = say`commit that with: ${wn('commit', { strong: true }, paths.map(workspacePath))}`;
     const repair = owned === undefined ? commit : say`${commit}; ${releaseHint(path, owned)}`;
-    return skippedPath(path, { message, repair });
+    return skippedPath(path, { message, repair, cause: 'strong' });
   });
 }
 
