@@ -51,6 +51,27 @@ describe('jobs with one name', () => {
       );
     }));
 
+  it('are no conflict, unlike two notes in the same folder', () =>
+    inWorld(async (world) => {
+      const { one, two } = await twoRunners(world);
+      for (const copy of [one, two]) await copy.ok('job', 'submit', '--name', 'say', '--', 'true');
+      for (const copy of [one, two, one]) await copy.ok('sync');
+      assert.equal((await one.ok('job', 'list')).items.length, 2);
+      for (const copy of [one, two])
+        assert.doesNotMatch(await copy.text('status'), /conflict|wn mv/);
+      assert.deepEqual((await one.ok('list', 'conflicted')).items, []);
+      for (const copy of [one, two]) {
+        copy.write('jobs/advert.md', `Apply at ${copy.folder}.\n`);
+        await copy.ok('commit');
+      }
+      for (const copy of [one, two]) await copy.run('sync');
+      const { items } = (await two.run('conflicts')).result;
+      assert.deepEqual(
+        items.map(({ path }) => path),
+        ['jobs/advert.md'],
+      );
+    }));
+
   it('keep their own outputs', () =>
     inWorld(async (world) => {
       const { one, two } = await twoRunners(world);

@@ -19,6 +19,7 @@ import { groupClashesByField, type FieldTextClashes } from './coveredClashes.js'
 import { contentConflictSides, isFileWithoutStrongState } from '../text/contentSides.js';
 import { waitingBehindStrongText } from '../text/hiddenWaiting.js';
 import { resolveByLatestDate } from '../fields/latestDate.js';
+import { areOnlyJobFiles } from '../history/jobRecords.js';
 import { lateConflicts, type LateConflict } from './lateWork.js';
 import { joinPath, parentPath, matchesPathFilter } from '../paths/names.js';
 import type { TextClash } from './textClashes.js';
@@ -100,7 +101,8 @@ export function hasConflictOrSharedName(
   const { placed } = view.record(node);
   if (hasConflict(replica, node)) return true;
   if (placed === null) return false;
-  return view.namedIn(parentPath(path), placed.name).some((other) => !united.includes(other));
+  const named = view.namedIn(parentPath(path), placed.name);
+  return named.some((other) => !united.includes(other)) && !areOnlyJobFiles(replica, named);
 }
 
 /** The paths by which a user can select a conflict. */
@@ -196,7 +198,10 @@ function* inNames(replica: Replica): Iterable<Conflict> {
     joinPath(parentPath(path), view.record(node).placed?.name ?? name);
   for (const [path, others] of groupBy(suffixed(replica), wanted)) {
     const keeper = view.entry(path);
-    if (keeper !== null) yield { node: keeper.node, path, kind: 'name', others };
+    if (keeper === null) continue;
+    // Two jobs of one name both run. Each answer would rename one, which workers then refuse.
+    const nodes = [keeper, ...others].map(({ node }) => node);
+    if (!areOnlyJobFiles(replica, nodes)) yield { node: keeper.node, path, kind: 'name', others };
   }
 }
 
