@@ -70,6 +70,8 @@ export class DeployTurn {
     if (given !== undefined && node === replica.view.entry(LOCK_FILE)?.node)
       return new DeployTurn(group, given, timeoutMs);
     await makeLockFile(group, timeoutMs);
+    // The wait is for another job's claim, not for a group that is away. And this copy may not know that claim.
+    await group.refresh(timeoutMs);
     const lock = replica.view.entry(LOCK_FILE);
     const claim = lock && claimOn(replica, lock.node);
     if (claim !== null) {
