@@ -52,10 +52,9 @@ import {
 } from './settleFork.js';
 import { collectDecisions, type DroppedDecisions } from './collectDecisions.js';
 import { ownSeat } from './votingRight.js';
+import { USUAL_SKIP } from '../group/voterRenewal.js';
 
 const SLOW_STORAGE_MS = 60_000;
-/** The gap that hints suggest. */
-export const USUAL_SKIP = 100;
 
 export interface GroupRecoveryResult {
   readonly group: string;

@@ -8,6 +8,9 @@ import type { Repository } from '../workspace/repository.js';
 import { lacksMajorityWithout, membersWithoutVoteRight } from './membership.js';
 import { decidingSshRemoteOf } from './sshVoter.js';
 
+/** The gap in each counter that hints suggest for a recovery. */
+export const USUAL_SKIP = 100;
+
 /** Goes before the result of `renewalByRecovery`. No copy fetches from a voter without a right. */
 export const RENEWAL_BY_RECOVERY_TEXT =
   'the renewal needs a recovery, which drops the decisions that only expired voters have; an owner runs';
@@ -31,7 +34,7 @@ export function renewalByRecovery(
   const addresses = [...expired, ...others].map(({ address }) => server ?? address);
   return joinTexts(
     [
-      wn('anchors recover', { skip: 100 }),
+      wn('anchors recover', { skip: USUAL_SKIP }),
       ...uniqueTexts(
         expired.map(({ device }) => renewalCommand(expiredMemberOf(replica, device)!)),
       ),

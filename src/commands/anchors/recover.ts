@@ -9,10 +9,10 @@ import { countWithNoun } from '../../app/results/counted.js';
 import {
   followStorage,
   recoverLostGroup,
-  USUAL_SKIP,
   type GroupRecoveryResult,
 } from '../../app/anchors/recover.js';
 import { NOTHING_CHANGED } from '../../cli/render/memberWords.js';
+import { USUAL_SKIP } from '../../app/group/voterRenewal.js';
 
 const SKIP_MAX = 1_000_000_000;
 
