@@ -10,7 +10,7 @@ export default class Bundle extends WnCommand<typeof Bundle, BundleFileResult> {
   static override readonly description =
     'Use a bundle to carry commits on a USB drive or by mail. On the other side, wn unbundle ' +
     'reads it. With --for, the bundle holds only commits that the remote lacked when you last ' +
-    'reached it. wn replaces an older bundle, but no other file.';
+    'reached it. wn replaces an older bundle of this workspace, but no other file.';
   static override readonly args = {
     file: Args.string({ required: true, description: 'The file to write.' }),
   };

@@ -129,6 +129,13 @@ export async function importBundle(
   return { commits, added, pending, forks, blobs, rejected };
 }
 
+/** Reads only the start. Throws like `importBundle` if that is no bundle's. */
+export async function workspaceOfBundle(chunks: AsyncIterable<Uint8Array>): Promise<string | null> {
+  const first = await records(chunks).next();
+  const message = first.done === true ? null : decodeMessage(first.value);
+  return message?.type === 'bundle' ? message.workspace : null;
+}
+
 /** Splits the input into the frames of a bundle. */
 async function* records(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const source = chunks[Symbol.asyncIterator]();

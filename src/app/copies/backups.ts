@@ -26,6 +26,7 @@ import {
   checkReplaceable,
   fileBehindLink,
   notReplacedError,
+  readStartOf,
   writeStreamAtomically,
 } from './bundles.js';
 import type { Context } from '../workspace/context.js';
@@ -75,28 +76,14 @@ export async function backUp(context: Context, name: string): Promise<Outcome<Ba
     });
   }
   checkReplaceable(file, 'backup');
-  const older = await readHeader(file);
-  if (older !== null && older.config.workspace !== replica.ws)
+  const older = (await readStartOf(file, openBackup))?.head;
+  if (older !== undefined && older.config.workspace !== replica.ws)
     throw notReplacedError(`${file} is the backup of another workspace, ${older.config.name}`);
   return writeWholeHistory<BackupResult>(context, repository, file, async (chunks, to) => {
     const bytes = await writeStreamAtomically(to, writeBackup(replica, chunks.notStored()));
     const missing = Math.min(chunks.missing, MISSING_COUNTED_MAX);
     return { file: to, bytes, commits: replica.history.commitCount(), missing };
   });
-}
-
-/** Null unless the file is a backup whose start can be read. */
-async function readHeader(file: string): Promise<BackupHeader | null> {
-  if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return null;
-  const stream = createReadStream(file);
-  try {
-    return (await openBackup(stream)).head;
-  } catch (error) {
-    if (error instanceof WnError) return null;
-    throw toFileError(error, file);
-  } finally {
-    stream.destroy();
-  }
 }
 
 export interface RestoreBackupResult extends JoinResult {

@@ -17,7 +17,13 @@ import { retryWhileHeld } from '../../node/disk/heldFiles.js';
 import { fsyncFolderSync } from '../../node/disk/durable.js';
 import { ignoringSystemErrors, toFileError } from '../../node/disk/faults.js';
 import { readBytes, withOpenFile } from '../../node/disk/readFile.js';
-import { importBundle, isOfKind, magicLineOf, writeBundle } from '../../sync/bundle.js';
+import {
+  importBundle,
+  isOfKind,
+  magicLineOf,
+  workspaceOfBundle,
+  writeBundle,
+} from '../../sync/bundle.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Chunk } from '../../sync/session/store.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
@@ -48,7 +54,7 @@ export interface BundleFileResult extends WithOldVersionsLeftOut {
 }
 
 /**
- * Throws `not_found` for an unknown remote, `exists` for a file that is no bundle, and `disk_full` or
+ * Throws `not_found` for an unknown remote, `exists` for a file that is no bundle of this workspace, and `disk_full` or
  * another error if it can't write the file.
  */
 export async function writeBundleFile(
@@ -60,6 +66,9 @@ export async function writeBundleFile(
   const { replica } = repository;
   const file = resolveTyped(context.cwd, name);
   checkReplaceable(file, 'bundle');
+  const older = await readStartOf(file, workspaceOfBundle);
+  if (older !== null && older !== replica.ws)
+    throw notReplacedError(`${file} is the bundle of another workspace`);
   const memory = remote === null ? null : await loadRemoteState(replica.ports.storage, remote);
   if (remote !== null && memory === null) {
     throw new WnError('not_found', `this copy doesn’t know yet what ${remote} holds`, {
@@ -97,6 +106,23 @@ function checkKind(file: string, kind: 'bundle' | 'backup'): void {
     throw toFileError(error, file);
   }
   throw notReplacedError(`${file} exists already, and is not a ${kind}`);
+}
+
+/** Null if the file is missing or a device, or if `read` refuses its start. */
+export async function readStartOf<Start>(
+  file: string,
+  read: (chunks: AsyncIterable<Uint8Array>) => Promise<Start>,
+): Promise<Start | null> {
+  if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return null;
+  const stream = createReadStream(file);
+  try {
+    return await read(stream);
+  } catch (error) {
+    if (error instanceof WnError) return null;
+    throw toFileError(error, file);
+  } finally {
+    stream.destroy();
+  }
 }
 
 export function notReplacedError(message: string): WnError {
