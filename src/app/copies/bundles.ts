@@ -27,6 +27,7 @@ import {
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Chunk } from '../../sync/session/store.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
 import { loadRemoteState } from '../remotes/remotes.js';
 import { openCurrentRepository, openRepositoryToHeal } from '../workspace/repository.js';
@@ -181,6 +182,8 @@ export interface UnbundleResult extends WithRefusedCommits {
   readonly blobs: number;
   readonly applied: number;
   readonly conflicts: number;
+  /** Present if files can't be written yet, as when a merge waits for an old version. */
+  readonly unwritten?: readonly SkippedPath[];
   /** Changes in quarantine. Present if this bundle added some. */
   readonly quarantined?: number;
   /** Advice about commits that wait because their device's clock is ahead. */
@@ -207,7 +210,7 @@ export async function importBundleFile(context: Context, name: string): Promise<
       createReadStream(file),
       new ReplicaStore(replica),
     );
-    const { written, removed, incomplete } = await work.updateFiles();
+    const { written, removed, incomplete, unwritten } = await work.updateFiles();
     const notes = missingContentNotes(
       replica,
       incomplete.filter((path) => lacksChunks(replica, path)),
@@ -221,6 +224,7 @@ export async function importBundleFile(context: Context, name: string): Promise<
     ];
     return {
       ...{ commits, added, pending, blobs, applied: written + removed, conflicts },
+      ...(unwritten.length > 0 && { unwritten }),
       ...(quarantined > 0 && { quarantined }),
       ...(early.length > 0 && { early }),
       ...withRefusedCommits(refusedHere(replica, name, [...rejected, ...forked])),

@@ -98,7 +98,7 @@ describe('a merge whose base is an old version', () => {
     await ben.ok('bundle', bundle, '--for', 'origin');
     fs.renameSync(nas, `${nas}-away`);
     await web.ok('remote', 'add', 'usb', `file:${nas}-usb`);
-    await web.run('unbundle', bundle);
+    assert.equal((await web.partly('unbundle', bundle)).unwritten[0].path, PATH);
     const { unwritten } = await web.partly('sync', 'usb');
     assert.match(unwritten[0].why, /needs an old version that isn’t here.*: wn sync$/);
     assert.match((await web.run('status')).text, /needs an old version/);
