@@ -128,7 +128,9 @@ class PackedFile {
 
   constructor(file) {
     this.#fd = fs.openSync(file);
-    const firstOffset = Number(`0x${this.#readRange('//'.length, OFFSET_DIGITS).toString('latin1')}`);
+    const firstOffset = Number(
+      `0x${this.#readRange('//'.length, OFFSET_DIGITS).toString('latin1')}`,
+    );
     this.#offsets = this.#readRange('//'.length, firstOffset - '//\n'.length).toString('latin1');
   }
 

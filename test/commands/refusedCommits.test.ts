@@ -139,7 +139,10 @@ describe('commits that lost content or were changed on the way', () => {
     await desk.ok('commit', '-m', 'photo');
     await lap.ok('sync');
     lap.remove('.wn/blobs');
-    assert.match((await lap.run('fsck', '--full')).text, /a pack is gone.*\n.*photo\.bin can’t be read/);
+    assert.match(
+      (await lap.run('fsck', '--full')).text,
+      /a pack is gone.*\n.*photo\.bin can’t be read/,
+    );
     await lap.ok('fsck', '--full', '--repair');
     lap.remove('.wn/blobs');
     await lap.ok('reindex');

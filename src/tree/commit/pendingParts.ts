@@ -5,10 +5,9 @@
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
-import { skippedPath, type SkippedPath } from '../paths/names.js';
+import { foldersAboveAny, skippedPath, type SkippedPath } from '../paths/names.js';
 import { withoutChanges } from '../scan/leftOut.js';
 import type { Findings } from '../scan/moves.js';
-import { foldersAbove } from '../scan/renames.js';
 import { uncommittedChangesOf } from '../scan/uncommitted.js';
 import type { TrackedFolder } from '../write/plan.js';
 import type { CommitOptions } from './commitTypes.js';
@@ -52,7 +51,7 @@ export async function besidePendingCommits(
   if (automatic) {
     const held = new Set(others.flatMap(({ changes }) => changes.map(({ path }) => path)));
     // The rename of a folder waits for its files anyway, and gets its own reason.
-    const folders = foldersAbove(held);
+    const folders = foldersAboveAny(held);
     const files = [...held].filter((path) => !folders.has(path)).sort();
     return {
       ...withoutChanges(

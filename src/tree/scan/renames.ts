@@ -1,5 +1,5 @@
 /** The moves on disk that no commit has recorded yet. */
-import { foldersAboveAny, matchesPathFilter, parentPath } from '../paths/names.js';
+import { foldersAboveAny, matchesPathFilter } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { Findings } from './moves.js';
 import type { UncommittedChange, WorkDirStatus } from './uncommitted.js';
@@ -40,11 +40,4 @@ export function withoutFoldersOfMoves({ found, moves }: Findings): Findings {
   const emptied = foldersAboveAny(sources);
   const vanished = found.vanished.filter(({ path }) => sources.has(path) || !emptied.has(path));
   return { found: { ...found, listed: [], added, vanished }, moves };
-}
-
-export function foldersAbove(paths: Iterable<string>): ReadonlySet<string> {
-  const folders = new Set<string>();
-  for (const path of paths)
-    for (let at = parentPath(path); at !== ''; at = parentPath(at)) folders.add(at);
-  return folders;
 }
