@@ -62,7 +62,7 @@ export function Columns({ board, open, mayWrite, isByHand }: ColumnsProps) {
   };
   const openForm = (index: number): void => {
     setAdding(index);
-    focusOpenForm(element.current!.children[index]!);
+    focusOpenForm(element.current!.children[index]);
   };
   return (
     <>
@@ -90,9 +90,7 @@ export function Columns({ board, open, mayWrite, isByHand }: ColumnsProps) {
             isTarget={over?.column === index}
             pinned={dragged}
             isAdding={adding === index}
-            setAdding={
-              mayWrite ? (isAdding) => (isAdding ? openForm(index) : setAdding(-1)) : undefined
-            }
+            setAdding={mayWrite ? (isAdding) => openForm(isAdding ? index : -1) : undefined}
           >
             {(card) => (
               <CardTile

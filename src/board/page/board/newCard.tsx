@@ -24,8 +24,8 @@ export function hasNewCardDraft(board: Board, column: Cards): boolean {
 }
 
 /** A new form takes the focus by itself. */
-export function focusOpenForm(column: Element): void {
-  column.querySelector<HTMLElement>('.new-card input')?.focus();
+export function focusOpenForm(column: Element | undefined): void {
+  column?.querySelector<HTMLElement>('.new-card input')?.focus();
 }
 
 /** The form stays open after adding a card, so that the user can type the next title. */
