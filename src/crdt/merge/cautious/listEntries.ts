@@ -13,7 +13,7 @@ import {
 } from '../common/merged.js';
 import { wordSimilarity } from '../common/units.js';
 import { streamCsv, type StreamedTable } from '../tables/readCsv.js';
-import { valueAt, type Row } from '../tables/table.js';
+import { lengthOfRow, valueAt } from '../tables/table.js';
 import type { ListFormat } from './fileKinds.js';
 import { namingFields, recordsByName } from './names.js';
 
@@ -205,10 +205,4 @@ function rowReader(texts: ThreeWay<string>): EntryReader {
 
 function columnsOf({ header }: StreamedTable, headings: readonly string[]): readonly number[] {
   return headings.map((heading) => header.cells.findIndex(({ value }) => value === heading));
-}
-
-function lengthOfRow({ lead, cells, rest, tail }: Row, delimiter: string): number {
-  const delimiters = Math.max(0, cells.length - 1) * delimiter.length;
-  const around = lead.length + rest.text.length + tail.length;
-  return cells.reduce((sum, { text }) => sum + text.length, delimiters + around);
 }

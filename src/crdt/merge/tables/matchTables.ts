@@ -36,6 +36,8 @@ const RENAMED_SHARE_MIN = 0.7;
 const DISTINCT_SHARE_MIN = 0.9;
 /** Number of rows that are compared to recognise a renamed column. */
 const SAMPLE_ROWS = 200;
+/** An edited row is compared with many rows near it, so the values of this many rows are kept. */
+const CACHED_ROWS_MAX = 256;
 
 export function columnsOf(table: Table): readonly TableColumn[] {
   return table.header.cells.map((_, at) => ({ table, at }));
@@ -70,7 +72,8 @@ export function matchTables(
  * other version has the row further down.
  */
 function hasHeadings({ header, rows }: Table, other: Table): boolean {
-  const isAlike = ({ cells }: Row, at: number): boolean => cells[at]?.value === valueAt(header, at);
+  const isAlike = ({ cells }: Row, at: number): boolean =>
+    cells.at(at)?.value === valueAt(header, at);
   const isHeader = (row: Row): boolean => header.cells.every((_, at) => isAlike(row, at));
   const isMovedDown = !isHeader(other.header) && other.rows.some(isHeader);
   const sample = rows.slice(0, SAMPLE_ROWS).filter((row) => !isHeader(row));
@@ -148,16 +151,21 @@ function pairRows(
   pairKeylessRows?: RowMatcher,
 ): void {
   const [before, after] = [base[0]!.table.rows, side[0]!.table.rows];
-  const values = new Map<Row, readonly string[]>();
-  for (const row of before) values.set(row, valuesIn(row, base));
-  for (const row of after) values.set(row, valuesIn(row, side));
+  const baseRows = new Set(before);
+  const columnsFor = (row: Row): readonly TableColumn[] => (baseRows.has(row) ? base : side);
+  const valuesOf = (row: Row): readonly string[] => valuesIn(row, columnsFor(row));
+  const recent = new Map<Row, readonly string[]>();
+  const cachedValuesOf = (row: Row): readonly string[] => {
+    if (recent.size > CACHED_ROWS_MAX) recent.clear();
+    return getOrInsert(recent, row, () => valuesOf(row));
+  };
   const share = (one: Row, other: Row): number =>
-    shareOfEqual(values.get(one)!, values.get(other)!);
-  pairs.addEqual(before, after, (row) => `${values.get(row)!.join('\0')}\0${row.rest.value}`);
+    shareOfEqual(cachedValuesOf(one), cachedValuesOf(other));
+  pairs.addEqual(before, after, (row) => `${valuesOf(row).join('\0')}\0${row.rest.value}`);
   if (pairs.unpaired(before, after).some(({ length }) => length === 0)) return;
   const key = base.findIndex((column, at) => isKey(column) && isKey(side[at]!));
   if (key >= 0) {
-    const keyOf = (row: Row): string => values.get(row)![key] ?? '';
+    const keyOf = (row: Row): string => valueAt(row, columnsFor(row)[key]!.at);
     const hasKey = (row: Row): boolean => keyOf(row) !== '';
     pairs.addUnique(before.filter(hasKey), after.filter(hasKey), keyOf);
   }

@@ -295,7 +295,7 @@ class RowWriter {
       if (cells === undefined || at === undefined) return undefined;
       // A side that has cut a row short has emptied the cell.
       const isEmptied = version !== 'base' && at >= cells.length && cellIn('base') !== undefined;
-      return isEmptied ? { text: '', value: '' } : cells[at];
+      return isEmptied ? { text: '', value: '' } : cells.at(at);
     };
     const merged = this.mergeCell(mapVersions(row, (_, version) => cellIn(version)));
     if (merged === undefined) return undefined;
@@ -353,7 +353,7 @@ function headerTextOf({ header: { cells } }: Table): string {
 
 /** Checks for a Markdown table in which each cell is as wide as its heading. */
 function isLinedUp({ isMarkdown, header, rows }: Table): boolean {
-  const isAsWide = ({ text }: Cell, at: number): boolean =>
-    text.length === header.cells[at]!.text.length;
-  return isMarkdown && rows.every(({ cells }) => cells.every(isAsWide));
+  const isAsWide = ({ cells }: Row): boolean =>
+    header.cells.every(({ text }, at) => (cells.at(at)?.text ?? text).length === text.length);
+  return isMarkdown && rows.every(isAsWide);
 }

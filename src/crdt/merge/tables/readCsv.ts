@@ -4,14 +4,22 @@
  * enclose a whole cell is an ordinary character.
  */
 import { groupBy } from '../../../core/collections.js';
-import { rowOf, type Cell, type Row, type Table } from './table.js';
+import {
+  lengthOfRow,
+  rowOf,
+  type Cell,
+  type Cells,
+  type Row,
+  type SplitRow,
+  type Table,
+} from './table.js';
 
 /** If two fit equally well, the first counts: a file with semicolons may have decimal commas. */
 const DELIMITERS = ['\t', ';', ',', '|'];
 /** Number of lines from which the delimiter and the headings are found. */
 const SAMPLE_LINES = 100;
 
-type Line = Omit<Row, 'rest'>;
+type Line = Omit<SplitRow, 'rest'>;
 
 export function isCsv(path: string): boolean {
   return /\.(?:csv|tsv|tab|psv)$/i.test(path);
@@ -19,13 +27,42 @@ export function isCsv(path: string): boolean {
 
 /** A table whose rows are read at each pass and not kept, which saves much memory in a large one. */
 export interface StreamedTable extends Pick<Table, 'delimiter' | 'header'> {
-  rows(): Iterable<Row>;
+  rows(): Iterable<SplitRow>;
 }
 
 /** The text must end with a line end. Null if it has only blank lines and comments. */
 export function readCsv(text: string): Table | null {
   const table = streamCsv(text);
-  return table && { ...table, isMarkdown: false, rows: [...table.rows()] };
+  if (table === null) return null;
+  const { delimiter, header } = table;
+  const starts: number[] = [];
+  const read = (cell: number): Cell => cellAt(text, starts[cell]!, delimiter);
+  let end = 0;
+  const rows = Array.from(table.rows(), (row): Row => {
+    const cells = new CellsInText(read, starts.length, row.cells.length);
+    let start = end;
+    for (const cell of row.cells) {
+      starts.push(start);
+      start += cell.text.length + delimiter.length;
+    }
+    end += lengthOfRow(row, delimiter);
+    return row === header ? header : { ...row, cells };
+  });
+  return { isMarkdown: false, delimiter, header, rows };
+}
+
+/** Reads a cell again at each use, because kept cells take ten times the memory of their text. */
+class CellsInText implements Cells {
+  /** `read` counts the cells of the whole table, of which this row's begin at `first`. */
+  constructor(
+    private readonly read: (cell: number) => Cell,
+    private readonly first: number,
+    readonly length: number,
+  ) {}
+
+  at(column: number): Cell | undefined {
+    return column < this.length ? this.read(this.first + column) : undefined;
+  }
 }
 
 export function streamCsv(text: string): StreamedTable | null {
@@ -40,7 +77,7 @@ export function streamCsv(text: string): StreamedTable | null {
   const first = lines.indexOf(line);
   const columns = line.cells.length;
   const header = rowOf(line, columns, delimiter);
-  function* rows(): Generator<Row> {
+  function* rows(): Generator<SplitRow> {
     let at = 0;
     for (const each of readLines(text, delimiter, Infinity)) {
       yield at === first
@@ -92,7 +129,7 @@ function* readLines(text: string, delimiter: string, linesMax: number): Generato
   for (let [at, count] = [0, 0]; at < text.length && count < linesMax; count += 1) {
     const cells: Cell[] = [];
     for (let isMore = true; isMore; at += isMore ? 1 : 0) {
-      const cell = quotedCellAt(text, at, delimiter) ?? plainCellAt(text, at, delimiter);
+      const cell = cellAt(text, at, delimiter);
       cells.push(cell);
       at += cell.text.length;
       isMore = text[at] === delimiter;
@@ -101,6 +138,10 @@ function* readLines(text: string, delimiter: string, linesMax: number): Generato
     yield { lead: '', cells, tail };
     at += tail.length;
   }
+}
+
+function cellAt(text: string, start: number, delimiter: string): Cell {
+  return quotedCellAt(text, start, delimiter) ?? plainCellAt(text, start, delimiter);
 }
 
 function endsCell(text: string, at: number, delimiter: string): boolean {

@@ -1,7 +1,7 @@
 /** Reads tables as GitHub's Markdown has them, also in quotes and list items. */
 import { linesOf } from '../../diff/lines.js';
 import { collapseWhitespace } from '../common/units.js';
-import { rowOf, type Row, type Table } from './table.js';
+import { rowOf, type SplitRow, type Table } from './table.js';
 
 const PIPE = /(?<!\\)\|/;
 const LEAD = /^[ \t>]*\|/;
@@ -25,7 +25,7 @@ export function readMarkdownTable(text: string): Table {
   return { isMarkdown: true, delimiter: '|', rows, header: rows[0]! };
 }
 
-function splitLine(line: string): Omit<Row, 'rest'> {
+function splitLine(line: string): Omit<SplitRow, 'rest'> {
   const [lead] = LEAD.exec(line) ?? MARGIN.exec(line)!;
   const inner = line.slice(lead.length).trimEnd();
   const isClosed = inner.endsWith('|') && !inner.endsWith('\\|');
