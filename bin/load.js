@@ -30,46 +30,51 @@ const USER_CACHE_KEPT_MS = 30 * 24 * 3_600_000;
 
 /**
  * V8's flags for an import, a clone or a large file, each with its default and the last major version
- * of V8 that we have measured it on. V8 prints an error for a flag that it no longer has.
+ * of V8 that we have measured it on. V8 prints an error for a flag that it no longer has. During a
+ * merge, `merging` goes before the other values.
  */
 const LONG_WORK_FLAGS = [
   // The young heap would grow to 32 or 64 MB, and keep dead buffers for as long as that takes to fill.
   { name: 'semi-space-growth-factor', tuned: 1, usual: 2, lastV8: 14 },
   // V8 would collect a small old heap again and again, such as after every 12 MB of chunks.
-  { name: 'heap-growing-percent', tuned: 300, usual: 0, lastV8: 14 },
+  // A merge has a large heap, which V8 would let grow to four times its live data.
+  { name: 'heap-growing-percent', tuned: 300, merging: 50, usual: 0, lastV8: 14 },
   // The optimiser would fill the second core with functions that run too rarely to gain, while
   // compression and disk syncs wait for that core.
   { name: 'interrupt-budget', tuned: 200_000, usual: 67_584, lastV8: 11 },
 ];
 let isTuned = false;
+let isMerging = false;
 
-function setTuned(value) {
-  if (value === isTuned) return;
-  isTuned = value;
+function setTuned(tuned, merging = false) {
+  if (tuned === isTuned && merging === isMerging) return;
+  [isTuned, isMerging] = [tuned, merging];
   setFlags();
 }
 
 function setFlags() {
-  for (const { name, tuned, usual, lastV8 } of LONG_WORK_FLAGS) {
+  for (const { name, tuned, merging, usual, lastV8 } of LONG_WORK_FLAGS) {
+    const value = (isMerging ? merging : undefined) ?? (isTuned ? tuned : usual);
     if (Number.parseInt(process.versions.v8) <= lastV8)
-      require('node:v8').setFlagsFromString(`--${name}=${isTuned ? tuned : usual}`);
+      require('node:v8').setFlagsFromString(`--${name}=${value}`);
   }
 }
 
 function tuneAtLongWork() {
   process.once('wn:long-work', () => setTuned(true));
+  process.on('wn:merging', (merging) => setTuned(isTuned, merging));
   // V8 sets the growth factor back to 2 when it makes the heap of a thread.
   process.on('worker', (thread) => thread.once('online', () => isTuned && setFlags()));
 }
 
 /** A code cache fits only the flags under which it was made. */
 function withDefaultFlags(work) {
-  const wasTuned = isTuned;
+  const before = [isTuned, isMerging];
   setTuned(false);
   try {
     return work();
   } finally {
-    setTuned(wasTuned);
+    setTuned(...before);
   }
 }
 

@@ -98,7 +98,12 @@ export class CommandProgress implements ProgressPort {
     this.#drawnMs = -Infinity;
     this.#draw(() => `${label}…`);
     if (await this.isInterrupted()) throw interruptedError();
-    return this.interruption.mayDieAtOnce ? runUntilKilled(work) : work();
+    announceMerging(true);
+    try {
+      return this.interruption.mayDieAtOnce ? runUntilKilled(work) : work();
+    } finally {
+      announceMerging(false);
+    }
   }
 
   /** Removes the bar, if there is one. */
@@ -140,6 +145,11 @@ export class CommandProgress implements ProgressPort {
 /** `bin/load.js` then tunes V8. */
 function announceLongWork(): void {
   (process as NodeJS.EventEmitter).emit('wn:long-work');
+}
+
+/** `bin/load.js` lets V8 keep less garbage meanwhile. */
+function announceMerging(isMerging: boolean): void {
+  (process as NodeJS.EventEmitter).emit('wn:merging', isMerging);
 }
 
 export function isImport(label: string, total = 0): boolean {
