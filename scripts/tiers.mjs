@@ -37,6 +37,7 @@ export const ALWAYS_IN_GATE = Object.values({
     'consensus/strong/ledger',
     'consensus/strong/roster',
     'node/secureSsh',
+    'repo/chains',
     'repo/healing',
     'repo/log/store',
     'repo/revocations',
