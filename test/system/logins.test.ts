@@ -159,11 +159,16 @@ describe('a login by ssh', function () {
     protectSshKey(desk);
     variables['WN_SERVICE'] = 'none';
     const up = 'wn up --listen 127.0.0.1:0';
-    await inNotes(up);
+    const asksForRepair = async () => {
+      const { exit, stdout, stderr } = await desk.attempt(`cd notes; ${up}`, variables);
+      assert.equal(exit, 3);
+      assert.match(stdout + stderr, /can’t sync with origin[^]*ssh-add/);
+    };
+    await asksForRepair();
     const hasRepair = async () =>
       /ssh-add/.test((await desk.attempt('wn -C notes status --json', variables)).stdout);
     await eventually('the status has the repair', hasRepair);
-    assert.match(await inNotes(up), /can’t sync with origin[^]*ssh-add/);
+    await asksForRepair();
     const { child: agent } = await desk.start('ssh-agent -D -a /run/up-agent', /Agent pid/);
     variables['SSH_AUTH_SOCK'] = '/run/up-agent';
     await typed('ssh-add');
