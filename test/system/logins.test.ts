@@ -159,10 +159,10 @@ describe('a login by ssh', function () {
     protectSshKey(desk);
     variables['WN_SERVICE'] = 'none';
     const up = 'wn up --listen 127.0.0.1:0';
-    const asksForRepair = async () => {
+    const asksForRepair = async (warning = /can’t sync with origin[^]*ssh-add/) => {
       const { exit, stdout, stderr } = await desk.attempt(`cd notes; ${up}`, variables);
       assert.equal(exit, 3);
-      assert.match(stdout + stderr, /can’t sync with origin[^]*ssh-add/);
+      assert.match(stdout + stderr, warning);
     };
     await asksForRepair();
     const hasRepair = async () =>
@@ -172,7 +172,8 @@ describe('a login by ssh', function () {
     const { child: agent } = await desk.start('ssh-agent -D -a /run/up-agent', /Agent pid/);
     variables['SSH_AUTH_SOCK'] = '/run/up-agent';
     await typed('ssh-add');
-    assert.doesNotMatch(await inNotes(`${up}; echo saved > up.md`), /can’t sync/);
+    await asksForRepair(/only through your ssh agent/);
+    await inNotes('echo saved > up.md');
     await eventually('the save arrives', () => fs.existsSync(join(server.home, 'notes/up.md')));
     await inNotes('wn down');
     agent.kill();

@@ -168,9 +168,9 @@ describe('one SSH server with only Node.js', function () {
       fs.writeFileSync(other, script, { mode: 0o755 });
       return (await desk.json(['clone', '.', url, '--install'])).result?.['note'];
     };
-    assert.match(String(await noteWith('0.1.0')), /two versions/);
+    assert.match(String(await noteWith('0.1.0')), /has another wn/);
     const own = String((await desk.json(['--version'])).result?.['version']);
-    assert.doesNotMatch(String(await noteWith(own)), /two versions/);
+    assert.doesNotMatch(String(await noteWith(own)), /has another wn/);
     fs.rmSync(other);
   });
 

@@ -28,7 +28,9 @@ describe('a device that was granted a right', function () {
     const { stdout } = await lap.run(['request']);
     const { status, stdout: told } = await desk.run(['cap', 'grant', '-', '--via', via], stdout);
     const line = /^there, run: wn (.*)$/m.exec(told)?.[1] ?? '';
-    assert.deepEqual([status, line], [0, `clone ${via}`]);
+    // The secret after an anchor's key makes a device its owner, so it isn't passed on.
+    const address = via.replace(/^(wn:\/\/\w{48})\w+@/, '$1@');
+    assert.deepEqual([status, line], [0, `clone ${address}`]);
     await desk.json(['sync']);
     await lap.json([...line.split(' '), 'lap', ...more]);
     const copy = lap.in(join(folder, 'lap'));

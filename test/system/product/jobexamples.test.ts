@@ -39,7 +39,7 @@ const EMPTY_MODULE =
 /** The example lines of a text, without a prompt or the times of a cron line, and without what follows the command. */
 function linesIn(text: string): string[] {
   const examples = text.matchAll(
-    /^(?:\/\/ +| +`|\w+\$ )?(?:0 3 \* \* \* +\S*)?wn (?:-C \S+ )?(job .*?)(?: +#.*| >.*| --get .*)?$/gm,
+    /^(?:\/\/ +| +`|\w+\$ )?(?:0 3 \* \* \* +(?:PATH=\S+ )?\S*)?wn (?:-C \S+ )?(job .*?)(?: +#.*| >.*| --get .*)?$/gm,
   );
   return Array.from(examples, ([, line]) => line!.replace('$(date +\\%F)', '2026-12-26'));
 }
@@ -232,11 +232,20 @@ describe('the examples of jobs', function () {
   });
 
   it('the examples of the help work one after the other', async () => {
-    const order = ['submit', 'answer', 'replay', 'list', 'show', 'logs', 'retry', 'cancel'];
+    const order = 'submit answer replay list show logs wait output retry cancel'.split(' ');
     const commands = readdirSync(join(PROJECT, 'src/commands/job')).map((file) =>
       file.slice(0, -3),
     );
     assert.deepEqual(commands.sort(), order.toSorted());
+    // The examples of `wait`, `output` and `retry` name these jobs. The test fails only once.
+    const tried = join(folder, 'tried');
+    desk.write('once.sh', `mkdir -p report; date > report/a; ! mkdir '${tried}'\n`);
+    await desk.json(['commit', 'once.sh']);
+    await type('job submit --name build-42 --wait --at HEAD --output built -- touch built');
+    await desk.run(
+      'job submit --name test-42 --wait --at HEAD --output report -- sh once.sh'.split(' '),
+    );
+    for (const name of ['test-linux', 'test-mac']) await type(`job submit --name ${name} -- true`);
     const jobs: string[] = [];
     for (const command of order) {
       // The retried job must still run when it is cancelled.
