@@ -107,7 +107,7 @@ describe('an anchor that is told nonsense', function () {
     const { mallory, target } = stage;
     const [newer, older] = [await mallory.call(target), await mallory.call(target)];
     await stage.told(async () => newer.hello({ versions: [99] }), /no protocol version in common/);
-    await stage.told(async () => older.hello({ versions: [8] }), /your wn is too old/);
+    await stage.told(async () => older.hello({ versions: [8] }), /runs a wn that is too old/);
   });
 
   it('refuses a session that it has heard before, word for word', async () => {
