@@ -150,7 +150,7 @@ describe('a text that two change at once', function () {
 
   it('merges JSON by keys, also where the file was kept whole until now', async () => {
     const json = (name: string, port: number): string =>
-      `{\n  "name": "${name}",\n  "port": ${port}\n}\n`;
+      `{\n  "name": "${name}",\n  "tls": true,\n  "port": ${port}\n}\n`;
     a.write('wn.yaml', 'types:\n  data:\n    match: "*.json"\n    merge: whole\n');
     a.write('app.json', json('shop', 80));
     await a.json(['commit']);
