@@ -169,7 +169,7 @@ const READINGS: Readonly<Record<string, (reader: Reader, world: SimWorld) => Pro
     assert.deepEqual(fs.readdirSync(join(web.folder, 'live')), ['todo.md']);
     await reader.follow('ci', async (line) => {
       if (!line.includes('wn deploy dist')) return;
-      assert.equal(web.read('live/version.txt'), 'build 1\n');
+      assert.equal(web.has('live/version.txt'), false, 'no --with names it');
       assert.equal(web.read('live/site/index.html'), 'Build 1\n');
     });
     assert.deepEqual(fs.readdirSync(join(web.folder, 'live')), ['todo.md']);
