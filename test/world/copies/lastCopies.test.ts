@@ -31,6 +31,12 @@ async function assertRestores(ann: SimMachine, commit: string): Promise<void> {
   assert(fs.readFileSync(join(ann.folder, 'plan.pdf')).equals(FIRST));
 }
 
+/** The table of the chunks’ pack takes some bytes, too. */
+async function freesFirstVersion(ann: SimMachine): Promise<void> {
+  const { freed } = (await ann.ok('gc', '--old-versions', '0')).oldVersions;
+  assert(freed >= FIRST.length && freed < FIRST.length + 1_000, `${freed} bytes were freed`);
+}
+
 async function lacksOf(ann: SimMachine): Promise<string[]> {
   const { findings } = await ann.ok('status');
   return [...findings].flatMap(({ kind, message }) =>
@@ -60,7 +66,7 @@ describe('a remote that was away while wn gc dropped a version', () => {
         assert.deepEqual(await lacksOf(ann), []);
         fs.rmSync(nas, { recursive: true });
         await ann.ok('remote', 'remove', 'nas');
-        assert.equal((await ann.ok('gc', '--old-versions', '0')).oldVersions.freed, 1_200_000);
+        await freesFirstVersion(ann);
         await assertRestores(ann, commit);
       }));
   }
@@ -73,7 +79,7 @@ describe('a remote that was away while wn gc dropped a version', () => {
       await world.advance(10_000);
       await up.kill();
       await ann.ok('remote', 'remove', 'nas');
-      assert.equal((await ann.ok('gc', '--old-versions', '0')).oldVersions.freed, 1_200_000);
+      await freesFirstVersion(ann);
       fs.rmSync(nas, { recursive: true });
       await assertRestores(ann, commit);
     }));
