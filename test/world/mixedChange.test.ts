@@ -47,22 +47,40 @@ describe('a mixed change under a claim', function () {
       assert.match(await ann.text('conflicts'), /no conflicts/);
     }));
 
-  it('never shows its fields without its work, if the network fails', () =>
-    inWorld(async (world) => {
+  describe('never shows its fields without its work, if the network fails', () => {
+    async function failedCommit(world: SimWorld, files: Record<string, string>) {
       const { ann, ben, token } = await setUp(world);
-      ben.write('t.md', DONE);
+      for (const [path, text] of Object.entries(files)) ben.write(path, text);
       const commit = await afterFirstAnswer(world, ben, 'commit', ...token);
       world.network.cut('ben', 'a1');
-      const { exit, failure } = await commit.wait();
+      const ended = await commit.wait();
       await ann.ok('show', 't.md', '--strong');
       assert.deepEqual([ann.read('t.md'), ben.read('t.md')], [TASK, DONE]);
-      assert.equal(exit, 3);
-      assert.deepEqual(failure?.details['notWritten'], ['by', 'status', 'old']);
       world.network.heal();
-      await ben.ok('commit', ...token);
-      await ann.ok('show', 't.md', '--strong');
-      assert.equal(ann.read('t.md'), DONE);
-    }));
+      return { ...ended, ann, ben, token };
+    }
+
+    it('before the request, which waits for the chunks of a binary file', () =>
+      inWorld(async (world) => {
+        const files = { 't.md': DONE, 'build.bin': '\0'.repeat(100_000) };
+        const { exit, failure, ann, ben, token } = await failedCommit(world, files);
+        assert.equal(exit, 3);
+        assert.deepEqual(failure?.details['notWritten'], ['by', 'status', 'old']);
+        await ben.ok('commit', ...token);
+        await ann.ok('show', 't.md', '--strong');
+        assert.equal(ann.read('t.md'), DONE);
+      }));
+
+    it('after the request has left together with the work', () =>
+      inWorld(async (world) => {
+        const { exit, failure, ann, ben } = await failedCommit(world, { 't.md': DONE });
+        assert.deepEqual([exit, failure?.code], [13, 'unknown_outcome']);
+        await ben.ok('commit', '--resume');
+        await ann.ok('show', 't.md', '--strong');
+        assert.match(ann.read('t.md'), /^status: done$[^]*^Built\.$/m);
+        assert.equal(ben.read('t.md'), DONE);
+      }));
+  });
 
   it('exits with 3, not 14, if the claim ends after the ordinary commit', () =>
     inWorld(async (world) => {

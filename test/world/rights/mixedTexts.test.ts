@@ -39,7 +39,7 @@ async function team(world: SimWorld, files: Files, hasMembers = false) {
 }
 
 const config = (port: number, host = 'home'): Files => ({
-  'config.yaml': `port: ${port}\nhost: ${host}\n`,
+  'config.yaml': `port: ${port}\nlog: info\nhost: ${host}\n`,
 });
 
 function assertFiles(machine: SimMachine, files: Files): void {

@@ -107,8 +107,7 @@ describe('a compressed repository', () => {
       for (const kind of [/index\.mdb$/, /\.segz$/]) {
         flipBit(ben, kind);
         editAll(ben);
-        await ben.ok('commit', '-m', 'edit');
-        await ben.ok('sync');
+        await ben.ok('sync', '-m', 'edit');
         await ben.ok('fsck', '--full');
       }
       for (const [name, text] of notes(10_000))
