@@ -5,7 +5,7 @@ import type { CommandRecord, StepRecord } from './record.js';
 
 /** Only the type of these counts: sentences for people, measurements, and numbers from the clock. */
 const ANY_VALUE =
-  /\.(error\.message|hint|repair|findings\.\d+\.line|why|problem|description|ms|rttMs|bytes(\.\w+)?|token|next|commands\.\d+\.(result|summary|examples))$/;
+  /\.(error\.message|hint|repair|findings\.\d+\.line|why|problem|description|ms|rttMs|heardAgoMs|bytes(\.\w+)?|token|next|commands\.\d+\.(result|summary|examples))$/;
 /** Repositories, and the lists of published folders, outside of `.wn`. `test/abi` checks stored data. */
 const STORED_DATA =
   /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\/|^away\/(config-spare|index-writes|remotes\/|tree\/)|\/\.wn-former\/data\/|^\w+\.states\/[^/]+\.json$/;
