@@ -31,7 +31,7 @@ export async function settle(world: World): Promise<void> {
     const before = stateOf(world);
     for (const device of world.devices) {
       world.passTime();
-      const { refused } = await device.work.commit({ message: null });
+      const { refused } = await device.commitAsMeant();
       assert.deepEqual(refused, [], `${device.name}: a file was refused`);
       assert.deepEqual(device.mismatched, [], `${device.name}: a commit has reported a bug`);
     }

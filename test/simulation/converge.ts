@@ -51,7 +51,7 @@ export async function takeStep(world: World, users: ReadonlyMap<Device, User>): 
 }
 
 export async function commit(device: Device): Promise<string> {
-  const { ops, refused } = await device.work.commit({ message: null });
+  const { ops, refused } = await device.commitAsMeant();
   if (refused.length > 0) throw new Error(`${device.name} refused ${JSON.stringify(refused)}`);
   return `${device.name} commits ${ops} ops`;
 }

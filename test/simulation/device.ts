@@ -107,6 +107,16 @@ export class Device {
     return this.running.work;
   }
 
+  /** A random user may delete a line that has just arrived. That looks like an old buffer, but is meant. */
+  async commitAsMeant() {
+    const first = await this.work.commit({ message: null });
+    const stale = first.refused.filter(({ guard }) => guard === 'stale');
+    if (stale.length === 0) return first;
+    const staleSaveAnswers = new Map(stale.map(({ path }) => [path, false]));
+    const { ops, refused } = await this.work.commit({ message: null, staleSaveAnswers });
+    return { ops: first.ops + ops, refused };
+  }
+
   private get running(): { readonly replica: Replica; readonly work: WorkCopy } {
     if (this.opened === null) throw new Error(`${this.name} is not running`);
     return this.opened;
