@@ -173,12 +173,16 @@ async function checkTexts(device: Device, voided: Voided): Promise<void> {
     const doubtful = live.some((change) => change.deletesAmongDead)
       ? new Set(changes.filter((change) => !isLive(change)).flatMap(({ deleted }) => deleted))
       : new Set();
-    const isSure = (token: string): boolean => isOnce(token) && !doubtful.has(token);
     const gone = new Set(live.flatMap(({ deleted }) => deleted));
+    const [text, clashes] = [replica.view.text(node) ?? '', replica.fold.documents.clashes(node)];
+    // A deletion may be the side that has lost a listed conflict.
+    const kept = clashes.flatMap(({ range }) => tokensOf(text.slice(...range)));
+    const isSure = (token: string): boolean =>
+      isOnce(token) && !doubtful.has(token) && !(gone.has(token) && kept.includes(token));
     const expected = live.flatMap(({ inserted }) => inserted).filter((token) => !gone.has(token));
-    const shown = tokensOf(replica.view.text(node));
+    const shown = tokensOf(text);
     // Of two concurrent edits of one place, a conflict lists the one that the text doesn't show.
-    const listed = replica.fold.documents.clashes(node).flatMap(({ lost }) => tokensOf(lost));
+    const listed = clashes.flatMap(({ lost }) => tokensOf(lost));
     const isHidden = (token: string): boolean => listed.includes(token) && !shown.includes(token);
     assert.deepEqual(
       shown.filter(isSure).sort(),
