@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorProcess } from '../test/support/anchor.js';
+import { launcherOf } from '../test/support/release.js';
 import { cpuMsOf, peakOf } from '../test/support/usage.js';
 import { onWorkerEvent } from '../test/system/support/fleet.js';
 import { earlierProgram, whyNoEarlierProgram } from './earlierProgram.js';
@@ -36,7 +37,8 @@ class Shop {
   }
 
   async open(): Promise<void> {
-    this.anchor = await AnchorProcess.start(join(this.top, 'anchor'));
+    const launcher = launcherOf(this.program);
+    this.anchor = await AnchorProcess.start(join(this.top, 'anchor'), { launcher });
     const ticket = join(this.top, 'ticket');
     this.wn(['init', '--no-recovery-key']);
     this.wn(['commit', '-m', 'import']);
