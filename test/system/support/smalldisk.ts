@@ -2,11 +2,9 @@
  * A small in-memory disk (tmpfs) that a test can fill. Needs root. Removed when the process ends.
  */
 import { spawnSync } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive } from './namespaces.js';
-
-const PIECE = new Uint8Array(64 * 1024);
 
 export class SmallDisk {
   private readonly onExit = (): void => this.close();
@@ -23,20 +21,16 @@ export class SmallDisk {
     process.once('exit', this.onExit);
   }
 
-  /** Fills the disk to the last byte. */
+  /**
+   * Takes all space that is free now. It must not write until the disk refuses: a running `wn` may
+   * delete its spare file meanwhile, and the ballast would take that space, too.
+   */
   fill(): void {
-    const file = openSync(this.ballast, 'a');
+    const { bavail, bsize } = statfsSync(this.path);
     try {
-      for (let size = PIECE.length; size > 0;) {
-        try {
-          writeSync(file, PIECE, 0, size);
-        } catch (error) {
-          if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-          size >>= 1;
-        }
-      }
-    } finally {
-      closeSync(file);
+      appendFileSync(this.ballast, new Uint8Array(bavail * bsize));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
     }
   }
 
