@@ -136,6 +136,6 @@ export function comparable(text: string): string {
     .replace(/\b(did:key:)?z6Mk\w+/g, 'KEY')
     .replace(/\b[0-9a-hjkmnp-tv-z]{10,}\b/g, 'ID')
     .replace(/\b(token|entry|term) \d+/g, '$1 N')
-    .replace(/\b\d+(\.\d+)? ?(ms|s|B|kB|MB|bytes)\b/g, 'SOME')
+    .replace(/\b\d+(\.\d+)? ?(ms|s|B|KB|MB|bytes)\b/g, 'SOME')
     .trimEnd();
 }
