@@ -1,6 +1,6 @@
 /** Builds the program of an earlier commit from Git's history, to run it beside today's. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './program.js';
 
@@ -31,8 +31,21 @@ export function isInHistory(commit: string): boolean {
  * devices and anchors, which starts that program in place of today's.
  */
 export function buildRelease(commit: string, folder: string): readonly string[] {
-  if (!existsSync(join(folder, 'dist/wn.cjs'))) build(commit, folder);
-  return launcherOf(join(folder, 'bin/wn.js'));
+  const program = join(folder, 'bin/wn.js');
+  if (existsSync(program)) return launcherOf(program);
+  // Soaks that run at the same time share the folder, so it appears only with a whole build.
+  const unfinished = `${folder}-${process.pid}`;
+  mkdirSync(unfinished, { recursive: true });
+  try {
+    build(commit, unfinished);
+    renameSync(unfinished, folder);
+  } catch (error) {
+    // Another process may have been faster.
+    if (!existsSync(program)) throw error;
+  } finally {
+    rmSync(unfinished, { recursive: true, force: true });
+  }
+  return launcherOf(program);
 }
 
 /** A `launcher` that starts `program`, a `bin/wn.js`, in place of today's. */
@@ -44,7 +57,6 @@ export function launcherOf(program: string): readonly string[] {
 function build(commit: string, folder: string): void {
   if (!isInHistory(commit))
     throw new Error(`this clone lacks the release ${commit}; run: git fetch --unshallow --tags`);
-  mkdirSync(folder, { recursive: true });
   const archive = join(folder, 'source.tar');
   execFileSync('git', ['archive', '--output', archive, commit], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive], { cwd: folder });
