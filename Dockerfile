@@ -1,7 +1,7 @@
 # wn for servers: `wn anchor` by default, `wn relay` and all else by its arguments.
 # Data is in the one volume, /data; the rest of the file system may be read-only.
 
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
@@ -9,7 +9,7 @@ COPY . .
 # Built with the Node.js that it will run on: V8's code cache is good for no other.
 RUN npm run build
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 # ssh refuses to run for a user id without an account: libnss-unknown invents one for any --user.
 # tini removes ended processes that ssh and jobs leave behind, which Node.js as process 1 wouldn't.
 RUN apt-get update \
@@ -18,7 +18,7 @@ RUN apt-get update \
  && useradd --uid 10001 --gid wn --home-dir /data --no-create-home wn \
  && apt-get install --yes --no-install-recommends libnss-unknown \
  && rm -r /var/lib/apt/lists/*
-# Without the option, Node.js 24 lets its heap for new objects grow larger than an anchor needs.
+# Without the option, Node.js lets its heap for new objects grow larger than an anchor needs.
 ENV NODE_ENV=production \
     NODE_OPTIONS=--max-semi-space-size=16 \
     HOME=/data \

@@ -1,6 +1,6 @@
 # Works at a release's tag, whose tree is the built package (docs/guide/ci.md).
 name: Set up wn
-description: Puts wn on the PATH, and gives later steps a ticket. Needs Node.js 20.19, or 22.3 or newer.
+description: Puts wn on the PATH, and gives later steps a ticket. Needs Node.js 26 or newer.
 
 inputs:
   ticket:

@@ -39,9 +39,6 @@ const LONG_WORK_FLAGS = [
   // V8 would collect a small old heap again and again, such as after every 12 MB of chunks.
   // A merge has a large heap, which V8 would let grow to four times its live data.
   { name: 'heap-growing-percent', tuned: 300, merging: 50, usual: 0, lastV8: 14 },
-  // The optimiser would fill the second core with functions that run too rarely to gain, while
-  // compression and disk syncs wait for that core.
-  { name: 'interrupt-budget', tuned: 200_000, usual: 67_584, lastV8: 11 },
 ];
 let isTuned = false;
 let isMerging = false;

@@ -19,6 +19,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { basename, dirname, join, sep } from 'node:path';
 
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
+import { API } from 'typescript/sync';
 
 import { copyAddons } from './addons.js';
 import { describePackages } from './bundledPackages.js';
@@ -184,9 +185,8 @@ async function bundleLibrary(outdir: string): Promise<Metafile> {
     outfile: join(outdir, 'library.cjs'),
     plugins: [...LIBRARY_PLUGINS],
   });
-  // `import` would first search the whole compiler for its exports.
-  const ts = createRequire(import.meta.url)('typescript') as typeof import('typescript');
-  const { outputText } = ts.transpileDeclaration(readFileSync(join(folder, 'api.ts'), 'utf8'), {});
+  using compiler = new API();
+  const { outputText } = compiler.transpileDeclarationFromFile(join(folder, 'api.ts'));
   const types = `${outputText}export declare const openWorkspace: OpenWorkspace;\n`;
   writeFileSync(join(outdir, 'library.d.cts'), types);
   return metafile;

@@ -11,7 +11,8 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
+import { API } from 'typescript/sync';
 
 const ROOT = join(import.meta.dirname, '..');
 const { AmpersandAmpersandToken, BarBarToken, QuestionQuestionToken } = ts.SyntaxKind;
@@ -37,9 +38,9 @@ export function hit$(branch: number): void {
 `;
 }
 
-/** Returns `text` with a call of `hit$` in each branch, and adds the branches' places to `branches`. */
-function marked(path: string, text: string, branches: string[]): string {
-  const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
+/** Returns the text with a call of `hit$` in each branch, and adds the branches' places to `branches`. */
+function marked(path: string, source: ts.SourceFile, branches: string[]): string {
+  const { text } = source;
   const insertions: [at: number, text: string][] = [];
   const hit = (node: ts.Node, kind: string): string => {
     const { line } = source.getLineAndCharacterOfPosition(node.getStart());
@@ -79,11 +80,12 @@ function marked(path: string, text: string, branches: string[]): string {
 function markedCopy(copy: string, hitsFile: string): string[] {
   const listing = execFileSync('git', ['ls-files', '-z'], { cwd: ROOT, encoding: 'utf8' });
   const branches: string[] = [];
+  using compiler = new API();
   for (const path of listing.split('\0').slice(0, -1)) {
     fs.cpSync(join(ROOT, path), join(copy, path), { verbatimSymlinks: true });
     if (!/^src\/(?!board\/page\/).*(?<!\.d)\.ts$/.test(path)) continue;
-    const text = fs.readFileSync(join(ROOT, path), 'utf8');
-    fs.writeFileSync(join(copy, path), marked(path, text, branches));
+    using parsed = compiler.createSourceFileFromFile(join(ROOT, path));
+    fs.writeFileSync(join(copy, path), marked(path, parsed.sourceFile, branches));
   }
   fs.symlinkSync(fs.realpathSync(join(ROOT, 'node_modules')), join(copy, 'node_modules'));
   fs.writeFileSync(join(copy, 'src/core/hits.ts'), recorder(hitsFile));

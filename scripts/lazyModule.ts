@@ -19,7 +19,7 @@ export function plainConstantIn(source: string, name: string): string | undefine
 }
 
 export const OUTPUT_OPTIONS = {
-  target: 'node20.19',
+  target: 'node26',
   // Each start reads this code. Names stay, for stack traces.
   minifyWhitespace: true,
   minifySyntax: true,

@@ -13,12 +13,11 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
-const NODE_MIN = [20, 19];
+const NODE_MIN = 26;
 
 function checkNode() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major > NODE_MIN[0] || (major === NODE_MIN[0] && minor >= NODE_MIN[1])) return;
-  console.error(`wn needs Node ${NODE_MIN.join('.')} or newer; this is ${process.versions.node}`);
+  if (Number.parseInt(process.versions.node) >= NODE_MIN) return;
+  console.error(`wn needs Node ${NODE_MIN} or newer; this is ${process.versions.node}`);
   process.exit(1);
 }
 

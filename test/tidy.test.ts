@@ -88,7 +88,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'sync/pairing/words.ts': ['@scure/bip39'],
   'node/dht/portMapping.ts': ['@achingbrain/nat-port-mapper'],
   'node/dht/': ['hyperdht', 'sodium-universal'],
-  'node/net/metrics.ts': ['prom-client'],
+  'node/net/metrics.ts': ['@prometheus-io/client'],
   'node/net/mdns.ts': ['bonjour-service'],
   'node/relay/webSocket.ts': ['ws'],
   'node/storage/git/gitObjects.ts': ['isomorphic-git'],

@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        node: ['20', '22', '24', latest]
+        node: ['26', latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
@@ -39,7 +39,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: '24'
+          node-version: '26'
           cache: npm
       - run: npm ci
       - name: Linter and types
@@ -51,7 +51,7 @@ jobs:
     runs-on: ubuntu-latest
     # The tests need root, Debian's programs, and network namespaces of their own.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 45
     steps:

@@ -14,7 +14,7 @@ const VERSION_IN = {
 const TAG_IN_PAGES = '(GIT-URL#|OWNER/wn@)v[0-9.]*[0-9]';
 
 /** The package's code cache fits only the Node.js that builds it. The recipes and the image use this one. */
-export const RELEASE_NODE = 24;
+export const RELEASE_NODE = 26;
 
 /** `version` is that of the running Node.js. Returns a sentence if it can't build a release. */
 export function checkNode(version: string): string[] {

@@ -10,7 +10,6 @@ import { openRepositoryToHeal } from '../app/workspace/repository.js';
 import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
 import { EXIT } from '../core/errors.js';
 import { namesInProse } from '../app/results/inWords.js';
-import { groupBy } from '../core/collections.js';
 import { wn } from '../core/hints/commandLine.js';
 
 /** Long enough to find a device in the DHT. */
@@ -130,6 +129,6 @@ function renderRepairs(findings: Findings, diagnosis: Diagnosis, out: TextOutput
     const last = findings.findLast((each) => each.subject === name && explains(diagnosis, each));
     return last === undefined || last.level === 'ok' ? null : out.printed(last.repair);
   };
-  for (const [repair, names] of groupBy(diagnosis.remotes, repairOf))
+  for (const [repair, names] of Map.groupBy(diagnosis.remotes, repairOf))
     if (repair !== null) out.prose`  repair for ${namesInProse(names)}: ${repair}`;
 }

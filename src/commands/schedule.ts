@@ -20,7 +20,6 @@ import {
   type ScheduleListResult,
 } from '../app/schedule/schedule.js';
 import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
-import { groupBy } from '../core/collections.js';
 import { durationText } from '../core/text/durations.js';
 import { parseRelativeTimeMs } from '../tree/fields/dates.js';
 
@@ -221,7 +220,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
  * share it. Each command of a longer repair can be copied by itself.
  */
 function renderObstacles(obstacles: readonly ScheduleObstacle[], out: TextOutput): void {
-  for (const [repair, group] of groupBy(obstacles, (each) => out.printed(each.repair))) {
+  for (const [repair, group] of Map.groupBy(obstacles, (each) => out.printed(each.repair))) {
     for (const { message } of group) out.prose`warning: ${message}`;
     const { steps = [] } = group[0]!;
     out.prose(steps.length === 0 ? `repair: ${repair}` : 'repair:');

@@ -25,13 +25,6 @@ export function pushTo<K, V>(lists: Map<K, V[]>, key: K, item: V): void {
   else list.push(item);
 }
 
-/** The items of each key, in their order. Node.js 20 has no `Map.groupBy`. */
-export function groupBy<K, V>(items: Iterable<V>, keyOf: (item: V) => K): Map<K, V[]> {
-  const groups = new Map<K, V[]>();
-  for (const item of items) pushTo(groups, keyOf(item), item);
-  return groups;
-}
-
 /** Returns the number that `numbers` has for `key`. Adds a new key with the next unused number. */
 export function internKey<K>(key: K, numbers: Map<K, number>): number {
   return getOrInsert(numbers, key, () => numbers.size);

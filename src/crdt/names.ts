@@ -10,7 +10,7 @@
  * Callers handle the restrictions of file systems (case, Unicode forms, device names).
  */
 import { utf8 } from '../core/bytes.js';
-import { groupBy, compareStrings } from '../core/collections.js';
+import { compareStrings } from '../core/collections.js';
 import type { Stamp } from '../core/model/hlc.js';
 import { showId, type NodeId } from '../core/model/ids.js';
 import { NAME_BYTES_MAX } from '../core/limits.js';
@@ -52,13 +52,15 @@ export function displayNames<Named extends Pick<Sibling, 'node' | 'name' | 'type
   const shown = new Map<string, ShownSibling>();
   const others: Unit[] = [];
   // Real names are assigned before any suffix is chosen, so that no suffix takes one.
-  for (const [name, group] of groupBy(siblings, (sibling) => sibling.name)) {
+  for (const [name, group] of Map.groupBy(siblings, (sibling) => sibling.name)) {
     const { node, type } = group[0] as Named;
     if (group.length === 1 && isPathPart(name)) {
       shown.set(name, { name, type, node, united: [node] });
       continue;
     }
-    const units = [...groupBy(describe(group), identity).values()].map(toUnit).sort(byPrecedence);
+    const units = [...Map.groupBy(describe(group), identity).values()]
+      .map(toUnit)
+      .sort(byPrecedence);
     const keeper = isPathPart(name) ? units.shift() : undefined;
     if (keeper !== undefined) shown.set(name, show(keeper, name));
     others.push(...units);

@@ -3,7 +3,6 @@
  * records within their segment and changes what was folded, so the index is built again.
  */
 import { checkCommit, type Commit } from '../core/model/commit.js';
-import { groupBy } from '../core/collections.js';
 import { orNull } from '../core/errors.js';
 import { encodePayload } from '../core/model/frame.js';
 import type { LogId } from '../core/model/ids.js';
@@ -34,7 +33,7 @@ export async function completeCommits(
     return isAllowed ? [withStandIns(replica.purges, commit)] : [];
   });
   if (whole.length === 0) return 0;
-  const streams = [...groupBy(whole, ({ log }) => log)].flatMap(([log, commits]) => {
+  const streams = [...Map.groupBy(whole, ({ log }) => log)].flatMap(([log, commits]) => {
     const bySeq = new Map(commits.map((commit) => [commit.header.seq, commit]));
     const firsts = [...bySeq.keys()].map((seq) => history.record({ log, seq })?.position.segment);
     return [...new Set(firsts)].flatMap((first) =>

@@ -1,5 +1,5 @@
 /** Finds the stored spelling of a typed path, name by name. An exact name wins over one with its key. */
-import { getOrInsert, groupBy } from '../core/collections.js';
+import { getOrInsert } from '../core/collections.js';
 import { mayHaveOtherSpelling, nameKey, usualSpellings } from '../core/text/nameKey.js';
 import type { View, ViewEntry } from './view.js';
 
@@ -114,7 +114,7 @@ function listedWithKey(
   let listing = listings.get(folder);
   if (listing === undefined || (isExpected && !listing.byKey.has(nameKey(name)))) {
     const names = tree.list(folder);
-    const byKey = groupBy(names.filter(mayHaveOtherSpelling), nameKey);
+    const byKey = Map.groupBy(names.filter(mayHaveOtherSpelling), nameKey);
     listing = { byKey, lookUpsLeft: Math.floor(names.length / NAMES_PER_LOOK_UP) };
   }
   if (listing.lookUpsLeft-- > 0) listings.set(folder, listing);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as crypto from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromHex } from '../../src/core/bytes.js';
 import type { Signer } from '../../src/core/model/crypto.js';
 import { CAP_DEPTH_MAX, CAP_SIGNATURES_CACHED_MAX } from '../../src/core/limits.js';

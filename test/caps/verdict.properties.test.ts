@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { NodeId } from '../../src/core/model/ids.js';
 import type { Op } from '../../src/core/model/op.js';
 import { RIGHT_BITS, type RightName } from '../../src/caps/acts.js';

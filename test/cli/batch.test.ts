@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setImmediate } from 'node:timers/promises';
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { runBatch } from '../../src/cli/batch.js';
 import type { RepositorySession } from '../../src/app/workspace/context.js';

@@ -1,15 +1,16 @@
 /** Each command that a message, a hint or a page names exists, with the flags that stand there. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
-import type { BinaryExpression, Node } from 'typescript';
+import type { BinaryExpression, Node } from 'typescript/ast';
+import * as ts from 'typescript/ast';
+import { API } from 'typescript/sync';
 import { WnCommand } from '../../src/cli/command.js';
 import { TABLE } from '../../src/main/bundle.js';
 import { ROOT } from '../support/program.js';
+import { typeErrorsIn } from '../support/typeErrors.js';
 
-// `import` would first search the whole compiler for its exports.
-const ts = createRequire(import.meta.url)('typescript') as typeof import('typescript');
+let compiler: API;
 
 /** `wn` and two words, where a command may follow it, and the rest of the command. */
 const COMMAND =
@@ -33,7 +34,7 @@ function isSum(node: Node): node is BinaryExpression {
 }
 
 function textOf(node: Node): string {
-  if (ts.isStringLiteralLike(node)) return node.text;
+  if (ts.isStringLiteralLikeNode(node)) return node.text;
   if (isSum(node)) return textOf(node.left) + textOf(node.right);
   if (!ts.isTemplateExpression(node)) return VALUE;
   return [node.head, ...node.templateSpans.map(({ literal }) => literal)]
@@ -45,15 +46,15 @@ function textOf(node: Node): string {
 function* textsIn(file: string, skips?: (node: Node) => boolean): Iterable<string> {
   const text = readFileSync(file, 'utf8');
   if (!text.includes('wn ')) return;
-  const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest);
+  using parsed = compiler.createSourceFile(file, text);
   const found: string[] = [];
   const visit = (node: Node): void => {
     if (skips?.(node)) return;
     const text = textOf(node);
     if (text.includes('wn ')) found.push(text);
-    ts.forEachChild(node, visit);
+    node.forEachChild(visit);
   };
-  visit(source);
+  visit(parsed.sourceFile);
   yield* found;
 }
 
@@ -110,6 +111,9 @@ function namesCommand(text: string): boolean {
 }
 
 describe('cli: commands named in messages', function () {
+  before(() => (compiler = new API()));
+  after(() => compiler.close());
+
   const files = (folder: string, ending: string): readonly string[] =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith(ending))
@@ -173,20 +177,7 @@ describe('cli: commands named in messages', function () {
     ];
     const file = join(ROOT, 'src/core/hints/example.ts').replaceAll('\\', '/');
     const text = ["import { wn, workspacePath } from './commandLine.js';", ...lines].join('\n');
-    const options = {
-      strict: true,
-      module: ts.ModuleKind.NodeNext,
-      lib: ['lib.es5.d.ts'],
-      types: [],
-    };
-    const host = ts.createCompilerHost(options);
-    const readFile = host.readFile;
-    host.readFile = (name) => (name === file ? text : readFile(name));
-    const program = ts.createProgram([file], options, host);
-    const source = program.getSourceFile(file)!;
-    const wrong = program
-      .getSemanticDiagnostics(source)
-      .map(({ start = 0 }) => lines[source.getLineAndCharacterOfPosition(start).line - 1]);
+    const wrong = typeErrorsIn(file, text).map(({ line }) => lines[line - 1]);
     assert.deepEqual(wrong, lines.slice(1));
   });
 

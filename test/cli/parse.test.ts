@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 
 import { parse as oclifParse } from '@oclif/core/parser';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { Args, Flags } from '../../src/cli/flags.js';
 import { parseCommandLine, type ParsedCommandLine } from '../../src/cli/parse.js';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { encodeJson } from '../../src/app/workspace/outcome.js';
 import { TextOutput } from '../../src/cli/output.js';

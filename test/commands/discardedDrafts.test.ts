@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TEXT_BYTES_MAX } from '../../src/core/limits.js';
 import { needs } from '../support/needs.js';
 import { sharedClock } from './clock.js';

@@ -1,6 +1,6 @@
 /** Conformance suite for KeyValue. Power cuts aren't tested, since the data can be rebuilt. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { INDEX_KEY_BYTES_MAX } from '../../src/core/limits.js';
 import type { KeyValue } from '../../src/core/ports.js';
 import { bytes, text } from './expect.js';

@@ -3,7 +3,7 @@
  * killing processes in `test/node`.
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OPEN_FILES_MAX } from '../../src/core/limits.js';
 import type { Path, Storage } from '../../src/core/ports.js';
 import { bytes, HOSTILE_PATHS, rejects, text } from './expect.js';

@@ -3,7 +3,7 @@
  * aren't tested, since the superuser has them all.
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WnError } from '../../src/core/errors.js';
 import type { FileStat, FileWrite, PackedFileStats, Path, WorkDir } from '../../src/core/ports.js';
 import { packEntry } from '../../src/tree/snapshot/entry.js';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { encode, rfc8949EncodeOptions } from 'cborg';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   decodeCanonical,
   encodeCanonical,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { decode, encode, rfc8949EncodeOptions } from 'cborg';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromHex, toHex } from '../../src/core/bytes.js';
 import {
   decodeCanonical,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EXCHANGE_RETRY_POLICY } from '../../src/app/remotes/exchangeOne.js';
 import { EXIT_BY_ERROR_CODE, WnError, type ErrorCode } from '../../src/core/errors.js';
 import {

@@ -2,7 +2,7 @@
  * Random histories: a few devices write to one field and pull from each other. Ops include their
  * causal past, so that models can derive results from causality alone.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeCanonical, type Canonical } from '../../src/core/encoding/canonical.js';
 import { toHex } from '../../src/core/bytes.js';
 import { stamp, type Stamp } from '../../src/core/model/hlc.js';

@@ -4,7 +4,7 @@
  * since a generator without conflicts proves nothing.
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeCanonical, encodeCanonical } from '../../src/core/encoding/canonical.js';
 import { FIELD_TYPES } from '../../src/crdt/registry.js';
 import {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8 } from '../../src/core/bytes.js';
 import { stamp, type Stamp } from '../../src/core/model/hlc.js';
 import { showId, type NodeId } from '../../src/core/model/ids.js';

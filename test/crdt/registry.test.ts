@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeCanonical, encodeCanonical } from '../../src/core/encoding/canonical.js';
 import { stamp, type Stamp } from '../../src/core/model/hlc.js';
 import { CBOR_DEPTH_MAX, VALUE_DEPTH_MAX } from '../../src/core/limits.js';

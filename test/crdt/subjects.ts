@@ -2,7 +2,7 @@
  * For each field type: typical user actions, and a model that keeps all ops and computes the result
  * from causality, without the type's own code.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stamp, type Stamp } from '../../src/core/model/hlc.js';
 import { counter, counterIncrementArg, type CounterState } from '../../src/crdt/counter.js';
 import { register, registerWriteArg } from '../../src/crdt/register.js';

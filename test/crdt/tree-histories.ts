@@ -3,7 +3,7 @@
  * move is valid in the tree that its device sees, so cycles only arise from concurrency.
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stamp, type Stamp } from '../../src/core/model/hlc.js';
 import type { NodeId } from '../../src/core/model/ids.js';
 import { makesCycle, type Placement } from '../../src/crdt/tree.js';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Stamp } from '../../src/core/model/hlc.js';
 import type { NodeId } from '../../src/core/model/ids.js';
 import {

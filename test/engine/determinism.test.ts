@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { createScriptEngine } from '../../src/jobs/engineServer/serveScripts.js';
 import type { Engine, RecordedStep, Step, ExecutionState } from '../../src/jobs/engine/engine.js';

@@ -1,6 +1,6 @@
 /** Raw deflate: whole streams only, up to the size that was allowed. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeDeflate } from '../../src/node/deflate.js';
 
 describe('deflate', () => {

@@ -56,47 +56,56 @@ describe('wn on a host', () => {
   it('is found with the Node.js of a version manager', () => {
     script('.wn-program/wn.cjs', '');
     for (const folder of [
-      '.nvm/versions/node/v22.9.0/bin',
-      'Library/Application Support/fnm/node-versions/v22.9.0/installation/bin',
-      '.volta/tools/image/node/22.9.0/bin',
-      '.asdf/installs/nodejs/22.9.0/bin',
-      '.local/share/mise/installs/node/22/bin',
+      '.nvm/versions/node/v26.9.0/bin',
+      'Library/Application Support/fnm/node-versions/v26.9.0/installation/bin',
+      '.volta/tools/image/node/26.9.0/bin',
+      '.asdf/installs/nodejs/26.9.0/bin',
+      '.local/share/mise/installs/node/26/bin',
     ]) {
-      const file = node(folder, 'v22.9.0');
-      assert.equal(launch(['wn'], ["it's $a *"]), "v22.9.0 ~/.wn-program/wn.cjs it's $a *", folder);
+      const file = node(folder, 'v26.9.0');
+      assert.equal(launch(['wn'], ["it's $a *"]), "v26.9.0 ~/.wn-program/wn.cjs it's $a *", folder);
       fs.rmSync(file);
     }
   });
 
   it('says what is missing, and passes over an old Node.js', () => {
-    assert.equal(launch(), 'wn needs Node.js 20.19 or newer, but found none');
-    for (const old of ['v8.17.0', 'v20.2.0', 'v20.18.3', 'v21.7.3', 'v22.2.0']) {
+    assert.equal(launch(), 'wn needs Node.js 26 or newer, but found none');
+    for (const old of ['v8.17.0', 'v20.2.0', 'v20.18.3', 'v22.12.0', 'v25.9.0']) {
       node('path', old);
-      assert.equal(launch(), `wn needs Node.js 20.19 or newer, but found only ${old}`);
+      assert.equal(launch(), `wn needs Node.js 26 or newer, but found only ${old}`);
     }
-    for (const version of ['v20.19.0', 'v20.20.2', 'v22.3.0', 'v22.12.0', 'v24.0.0']) {
+    for (const version of ['v26.0.0', 'v26.15.1', 'v30.0.0']) {
       node('.nvm/versions/node/v2/bin', version);
       assert.equal(launch(), 'wn is not installed', version);
     }
   });
 
+  it('starts with the Node.js of 0.9 only if there is no newer one, and never for an upload', () => {
+    script('.wn-program/wn.cjs', '');
+    node('path', 'v20.20.2');
+    assert.equal(launch(), 'v20.20.2 ~/.wn-program/wn.cjs');
+    assert.equal(launch(['node', '-']), 'wn needs Node.js 26 or newer, but found only v20.20.2');
+    node('.nvm/versions/node/v26/bin', 'v26.0.0');
+    assert.equal(launch(), 'v26.0.0 ~/.wn-program/wn.cjs');
+  });
+
   it('is the one that was installed last, unless the user names one', () => {
     const [a, b] = ['.nvm/versions/node/a/bin', '.nvm/versions/node/b/bin'];
-    node(a, 'v22.9.0');
+    node(a, 'v26.9.0');
     fs.utimesSync(wn(a), 1000, 1000);
     fs.utimesSync(wn(b), 2000, 2000);
-    assert.equal(launch(), `v22.9.0 ${b}`);
-    node('own', 'v24.0.0');
-    assert.equal(launch([wn('own')], ['-C', 'notes']), 'v24.0.0 own -C notes');
+    assert.equal(launch(), `v26.9.0 ${b}`);
+    node('own', 'v28.0.0');
+    assert.equal(launch([wn('own')], ['-C', 'notes']), 'v28.0.0 own -C notes');
   });
 
   it('is found in the PATH of the login shell', () => {
-    node('apps', 'v24.0.0');
+    node('apps', 'v28.0.0');
     wn('apps');
     const shell = script('shell', 'echo Welcome; echo "PATH=/none:$HOME/apps"');
-    assert.equal(launch(['wn'], [], shell), 'v24.0.0 apps');
+    assert.equal(launch(['wn'], [], shell), 'v28.0.0 apps');
     const csh = script('tcsh', '[ "$*" = -l ] && read c && [ $c = env ] && echo "PATH=$HOME/apps"');
-    assert.equal(launch(['wn'], [], csh), 'v24.0.0 apps');
+    assert.equal(launch(['wn'], [], csh), 'v28.0.0 apps');
   });
 
   it('is replaced only by a whole program that starts, in a folder of the user alone', () => {

@@ -16,7 +16,7 @@ describe('the scripts of a key that may only sync', () => {
   beforeEach(() => {
     home = join(tempFolder(), 'my home');
     script('good/wn', 'echo good "$@"');
-    script('good/node', 'echo v24.0.0');
+    script('good/node', 'echo v26.0.0');
   });
   afterEach(() => removeFolder(dirname(home)));
 

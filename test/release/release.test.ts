@@ -22,7 +22,7 @@ describe('a release', () => {
 
   it('is built with the Node.js of the recipes and the image', () => {
     assert.deepEqual(checkNode(`${RELEASE_NODE}.1.0`), []);
-    for (const other of ['20.20.2', '26.0.0']) assert.match(checkNode(other)[0], /but this is/);
+    for (const other of ['24.20.0', '27.0.0']) assert.match(checkNode(other)[0], /but this is/);
     for (const path of ['Dockerfile', 'docs/guide/ci.md']) {
       const text = fs.readFileSync(join(ROOT, path), 'utf8');
       const named = text.match(/(?<=\bnode(:|-version: ))\d+/g);

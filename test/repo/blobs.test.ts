@@ -1,6 +1,6 @@
 /** Blobs are stored from pieces. Malformed references are ignored without stopping anything. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromHex } from '../../src/core/bytes.js';
 import { hashHex } from '../../src/core/model/crypto.js';
 import { decodeBlobRef } from '../../src/repo/blobs/blobs.js';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { brotliCompressSync, crc32 } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CHUNK_BYTES_MAX } from '../../src/core/limits.js';
 import { nodeDeflate } from '../../src/node/deflate.js';
 import { chunkOf } from '../../src/repo/blobs/chunkLists.js';

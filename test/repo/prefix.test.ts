@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { showId } from '../../src/core/model/ids.js';
 import { ID_PREFIX_CHARS_MIN, ID_PREFIX_MATCHES_MAX } from '../../src/core/limits.js';
 import { key, Tables } from '../../src/repo/index/tables.js';

@@ -103,12 +103,12 @@ describe('the standalone file', function () {
     const pretend = join(top, 'old.cjs');
     const code = "Object.defineProperty(process.versions, 'node', { value: process.env.OLD });";
     fs.writeFileSync(pretend, code);
-    for (const [file, OLD, needed] of [
-      [STANDALONE, '20.18.3', '20.19'],
-      [join(ROOT, 'bin/wn.js'), '21.7.3', '22.3'],
+    for (const [file, OLD] of [
+      [STANDALONE, '20.20.2'],
+      [join(ROOT, 'bin/wn.js'), '25.9.0'],
     ] as const) {
       const { status, stdout, stderr } = await node(['-r', pretend, file, 'status'], { OLD });
-      const sentence = `wn needs Node.js ${needed} or newer, but ${process.execPath} is version ${OLD}; install a newer Node.js.\n`;
+      const sentence = `wn needs Node.js 26 or newer, but ${process.execPath} is version ${OLD}; install a newer Node.js.\n`;
       assert.deepEqual([status, stdout, stderr], [1, '', sentence]);
     }
   });

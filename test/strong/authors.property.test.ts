@@ -1,6 +1,6 @@
 /** After several people have lost one race, `wn conflicts` names for each line the person who wrote it. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { rounds, SEED } from '../support/seed.js';
 import { shareFolder } from '../world/folders/devices.js';
 import { inWorld } from '../world/load.js';

@@ -3,7 +3,7 @@
  * repeats. `npm run soak -- seeds` tries others; `SEED=7 npm test` repeats one of those.
  * `.mocharc.json` loads this file before any test.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export const SEED = Number(process.env['SEED'] ?? 1_000);
 

@@ -48,7 +48,7 @@ function compilationOf(file) {
   const source = withAssignableThresholds(file, written);
   const options = {
     loader: 'ts',
-    target: 'node20',
+    target: 'node26',
     sourcefile: basename(file),
     sourcemap: 'inline',
     sourcesContent: false,

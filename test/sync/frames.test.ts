@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeCanonical, type Canonical } from '../../src/core/encoding/canonical.js';
 import { toHex } from '../../src/core/bytes.js';
 import { WnError } from '../../src/core/errors.js';

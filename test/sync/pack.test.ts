@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { toHex } from '../../src/core/bytes.js';
 import { hashHex } from '../../src/core/model/crypto.js';
 import { WnError } from '../../src/core/errors.js';

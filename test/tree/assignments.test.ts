@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WnError } from '../../src/core/errors.js';
 import type { Field, FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
 import { renderFieldsIntoText } from '../../src/tree/text/renderFields.js';

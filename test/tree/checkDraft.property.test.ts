@@ -1,6 +1,6 @@
 /** The check before a commit must raise no false alarm, whatever people type into front matter. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import { World } from '../simulation/world.js';
 import { rounds } from '../support/seed.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8 } from '../../src/core/bytes.js';
 import { hashHex } from '../../src/core/model/crypto.js';
 import { packedPath } from '../../src/core/model/packedFile.js';

@@ -1,5 +1,5 @@
 /** Generators of front matter as people write it, of fields, and of edits. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Field, FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
 import { parseSavedFile } from '../../src/tree/text/parseFile.js';
 

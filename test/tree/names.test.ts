@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TREE_DEPTH_MAX } from '../../src/core/limits.js';
 import { suffixedName } from '../../src/crdt/names.js';
 import {

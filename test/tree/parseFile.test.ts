@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { YAML_CHARS_MAX } from '../../src/core/limits.js';
 import type { CrdtName, Field, FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
 import { parseFrontMatter } from '../../src/tree/fields/frontMatter.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WnError } from '../../src/core/errors.js';
 import { QUERY_BYTES_MAX, QUERY_DEPTH_MAX } from '../../src/core/limits.js';
 import type { FieldValue } from '../../src/tree/fields/field.js';

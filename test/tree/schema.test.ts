@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WnError } from '../../src/core/errors.js';
 import type { FieldOrUnset, FieldValue } from '../../src/tree/fields/field.js';
 import { parseSchema } from '../../src/tree/fields/parseSchema.js';

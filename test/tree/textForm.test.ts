@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TEXT_BYTES_MAX } from '../../src/core/limits.js';
 import { decodeSettingsFile } from '../../src/core/text/encodings.js';
 import { decodeText, encodeText } from '../../src/core/text/textForm.js';

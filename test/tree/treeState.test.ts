@@ -1,6 +1,6 @@
 /** The record of the working directory, while several processes write it in turns. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { TreeEntry } from '../../src/tree/snapshot/entry.js';
 import { TreeState } from '../../src/tree/snapshot/state.js';
 import { SimDisk } from '../sim/disk.js';

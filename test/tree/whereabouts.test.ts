@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NodePaths } from '../../src/tree/snapshot/nodePaths.js';
 
 const NODES = [1, 2, 3, 4].map((each) => String(each).repeat(32));

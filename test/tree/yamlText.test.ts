@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { equalValues, type FieldValue } from '../../src/tree/fields/field.js';
 import { yamlNodeValue, parseYaml, parsePlainScalar } from '../../src/tree/fields/yaml.js';
 import {

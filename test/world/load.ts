@@ -113,7 +113,7 @@ async function bundle(fault?: PlantedFault): Promise<WorldFactory> {
     write: false,
     platform: 'node',
     format: 'cjs',
-    target: 'node20.19',
+    target: 'node26',
     conditions: ['import'],
     supported: { 'dynamic-import': false },
     inject: [join(STAND_INS, 'globals.ts')],

@@ -1,5 +1,5 @@
 /** The one list of conflicts: joins its four sources, and passes an answer to the right one. */
-import { nonEmpty, groupBy } from '../../core/collections.js';
+import { nonEmpty } from '../../core/collections.js';
 import { rethrowIfBug } from '../../core/errors.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { markShown } from '../../tree/conflicts/decideDisputes.js';
@@ -70,7 +70,7 @@ export async function pageOfConflicts(
 /** A cursor would skip the second of two conflicts in one line, so repeated keys get a number. */
 function uniqueKeys(all: readonly SourceConflict<ConflictResult>[]): ReadonlyMap<unknown, SortKey> {
   const keys = new Map<unknown, SortKey>();
-  for (const alike of groupBy(all, (each) => JSON.stringify(keyOf(each))).values())
+  for (const alike of Map.groupBy(all, (each) => JSON.stringify(keyOf(each))).values())
     for (const [at, each] of alike.entries())
       keys.set(each, at === 0 ? keyOf(each) : [...keyOf(each), String(at).padStart(10, '0')]);
   return keys;

@@ -2,7 +2,7 @@
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { leafOf, nearestEnrolled, type CapChain } from '../../caps/attenuate.js';
 import { isRunnerCap } from '../../caps/cap.js';
-import { compareStrings, groupBy } from '../../core/collections.js';
+import { compareStrings } from '../../core/collections.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -151,7 +151,7 @@ export function rolloutOf(
   const nowMs = replica.ports.clock.monotonicMs();
   const wallMs = replica.ports.clock.wallMs();
   const all = serversOfTag(replica, reports, name);
-  const byDevice = groupBy(all, ({ device }) => device);
+  const byDevice = Map.groupBy(all, ({ device }) => device);
   const servers = all.map(({ device, place, held }): ServerResult => {
     const report = held?.report.tag === name ? held.report : undefined;
     const heardAgoMs = held === undefined ? null : Math.max(0, Math.floor(nowMs - held.heardMs));

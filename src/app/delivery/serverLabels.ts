@@ -1,6 +1,5 @@
 /** What rows, messages and `wn tag --forget` call a server. */
 import { toHex, utf8 } from '../../core/bytes.js';
-import { groupBy } from '../../core/collections.js';
 import { hash } from '../../core/model/crypto.js';
 import { deviceNameOrShortKey, type DeviceIdAndName } from '../results/authorship.js';
 
@@ -18,7 +17,7 @@ export function serverNameWithId(server: NamedServer): string {
 
 /** Only namesakes get an id. */
 export function labelsAmong(servers: readonly NamedServer[]): (server: NamedServer) => string {
-  const byName = groupBy(servers, serverName);
+  const byName = Map.groupBy(servers, serverName);
   return (server) =>
     byName.get(serverName(server))?.length === 1 ? serverName(server) : serverNameWithId(server);
 }

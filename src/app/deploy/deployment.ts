@@ -4,7 +4,6 @@ import { EXIT, hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
-import { groupBy } from '../../core/collections.js';
 import type { Replica } from '../../repo/replica.js';
 import { hasParts, type TagMove, type TagState } from '../../repo/tags/api.js';
 import {
@@ -472,7 +471,7 @@ export function tagsText({ tags }: DeployResult, moved?: ReadonlySet<string>): s
     ];
     return `, and the servers have it${except.length === 0 ? '' : `, except for ${except.join(' and ')}`}`;
   };
-  const groups = groupBy(tags, (tag) => stateText(tag) + serversText(tag));
+  const groups = Map.groupBy(tags, (tag) => stateText(tag) + serversText(tag));
   const texts = [...groups].map(([text, same]) => {
     const names = namesInProse(
       same.map(({ name }) => name),

@@ -2,7 +2,7 @@
  * Finds files that another device shows with a different text. Each program merges concurrent edits
  * by the newest rules that it knows, until somebody edits the file again.
  */
-import { groupBy, memoize } from '../../core/collections.js';
+import { memoize } from '../../core/collections.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { MERGE_RULES, NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { showDevice } from '../../core/model/ids.js';
@@ -34,7 +34,7 @@ export function checkOlderMerges(
 ): readonly Finding[] {
   const pathsBy = memoize(Infinity, (rules: number) => pathsMergedDifferently(replica, rules));
   const { items } = listDevicesByTicket(replica, { limit: 0, after: undefined });
-  const logsOf = groupBy([...frontierNow(replica.history)], ([log]) =>
+  const logsOf = Map.groupBy([...frontierNow(replica.history)], ([log]) =>
     showDevice(replica.history.log(log)!.dev),
   );
   return items.flatMap(({ device, name, self, right, runner, version }) => {

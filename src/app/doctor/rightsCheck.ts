@@ -1,7 +1,6 @@
 /** The check of `wn doctor` for rights that end soon. */
 import { capCovers } from '../../caps/attenuate.js';
 import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
-import { groupBy } from '../../core/collections.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { named, say, type UserText } from '../../core/phrase.js';
@@ -42,7 +41,7 @@ export async function checkRights(
       : runnerTickets.has(id) || holders.kindOf(cap.aud) === 'device',
   );
   const valid = inUse.filter((signed) => whyNotInForce(replica, signed) === null);
-  const ending = [...groupBy(valid, ({ cap }) => cap.aud).values()].flatMap((held) =>
+  const ending = [...Map.groupBy(valid, ({ cap }) => cap.aud).values()].flatMap((held) =>
     held.filter((signed) => endsWithin(WARNING_DAYS, signed) && !isRenewed(replica, signed, held)),
   );
   ending.sort((a, b) => (a.cap.exp ?? 0) - (b.cap.exp ?? 0));

@@ -1,5 +1,4 @@
 /** Gives equal findings one line, so that a report fits on a screen however many files or members it has. */
-import { groupBy } from '../../core/collections.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
 
@@ -24,7 +23,7 @@ export function mergeEqual<T extends Mergeable>(findings: readonly T[]): readonl
 
 function equalGroups<T extends Mergeable>(findings: readonly T[]): readonly (readonly T[])[] {
   return [
-    ...groupBy(findings, (each) => `${each.check} ${each.level} ${patternOf(each)}`).values(),
+    ...Map.groupBy(findings, (each) => `${each.check} ${each.level} ${patternOf(each)}`).values(),
   ];
 }
 
@@ -55,7 +54,9 @@ export function groupSimilar<T extends Mergeable>(findings: readonly T[]): Findi
   const shapeOf = (each: T): string =>
     `${each.check} ${each.level} ${withSlot(each).replace(/\d+( \w+)?/g, '#')}`;
   const many = new Map(
-    [...groupBy(findings, shapeOf)].filter(([, group]) => mergeEqual(group).length > SIMILAR_MAX),
+    [...Map.groupBy(findings, shapeOf)].filter(
+      ([, group]) => mergeEqual(group).length > SIMILAR_MAX,
+    ),
   );
   const restOf = (each: T): string | null => {
     const [first, ...others] = many.get(shapeOf(each)) ?? [];

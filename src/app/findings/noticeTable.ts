@@ -1,6 +1,5 @@
 /** The table of notices: for each JSON field its sentence, who gets it, and where it waits until then. */
 import type { SkippedPath } from '../../tree/paths/names.js';
-import { groupBy } from '../../core/collections.js';
 import { orNull, type Advice } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { printText, say, named, type UserText } from '../../core/phrase.js';
@@ -177,7 +176,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   reverted: {
     shape: '[{path, commit}]',
     sentences: (files) =>
-      [...groupBy(files, ({ commit }) => commit)].map(([commit, ofCommit]) => {
+      [...Map.groupBy(files, ({ commit }) => commit)].map(([commit, ofCommit]) => {
         const paths = ofCommit.map(({ path }) => path);
         return {
           message: `older files were copied in, so the commit takes back changes of another device: ${firstFew(paths, PATHS_NAMED_MAX)}`,
@@ -206,7 +205,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     sentences: (paths) => [
       ...withReason(paths.filter(({ pending }) => pending === undefined)),
       ...[
-        ...groupBy(
+        ...Map.groupBy(
           paths.flatMap(({ pending }) => pending ?? []),
           (line) => printText(line),
         ).values(),
@@ -266,7 +265,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   },
   outsideLinks: {
     sentences: (paths) =>
-      [...groupBy(paths, isNamedLikeIgnoreFile)].map(([isIgnoreFile, links]) =>
+      [...Map.groupBy(paths, isNamedLikeIgnoreFile)].map(([isIgnoreFile, links]) =>
         isIgnoreFile
           ? {
               message: `an ignore file must not be a link that may lead out of the workspace, so this copy lacks ${firstFew(links)}`,

@@ -1,5 +1,4 @@
 /** Words the folders of installed packages, and asks at a terminal before a commit takes them. */
-import { groupBy } from '../../core/collections.js';
 import { adviceText, WnError, type Advice } from '../../core/errors.js';
 import { shell, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -21,7 +20,7 @@ export function packageAdvice(
   folders: readonly PackageFolder[],
   state: 'new' | 'committed' = 'new',
 ): readonly PackageAdvice[] {
-  return [...groupBy(folders, ({ line }) => line)].map(([line, ofLine]) => {
+  return [...Map.groupBy(folders, ({ line }) => line)].map(([line, ofLine]) => {
     const paths = ofLine.map(({ path }) => path);
     const [hold, them] = paths.length === 1 ? ['holds', 'it'] : ['hold', 'them'];
     const names = firstFew(paths, FOLDERS_NAMED_MAX);

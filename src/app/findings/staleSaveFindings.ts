@@ -1,5 +1,4 @@
 /** Files that were saved without received changes, until the user has answered. */
-import { groupBy } from '../../core/collections.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, named } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
@@ -8,7 +7,7 @@ import { undoStaleSaveHint } from '../results/staleSave.js';
 import { finding, type CopyFinding } from './finding.js';
 
 export function staleSaveFindings(replica: Replica): readonly CopyFinding[] {
-  return [...groupBy(listStaleSaves(replica), ({ path }) => path)].map(([subject, saves]) => {
+  return [...Map.groupBy(listStaleSaves(replica), ({ path }) => path)].map(([subject, saves]) => {
     const saved = say`${named(subject)} was saved without changes of another device`;
     const isRestored = saves.some(({ note }) => note.kind === 'restored');
     const message = isRestored ? say`${saved}, so they were put back` : saved;

@@ -6,7 +6,6 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { extname, join } from 'node:path';
-import { groupBy } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
@@ -92,14 +91,14 @@ export async function resolveWithTool(
   let [committed, resolved]: [CommitOutcome | null, number] = [null, 0];
   const unresolved: SkippedPath[] = [];
   const decided: RaceDispute[] = [];
-  for (const [file, places] of groupBy(inFiles, (dispute) => dispute.path)) {
+  for (const [file, places] of Map.groupBy(inFiles, (dispute) => dispute.path)) {
     const left = await resolveRace({ context, repository, committer, tool }, places);
     if (left === null) decided.push(...places);
     else unresolved.push({ path: file, why: left.why });
     resolved = decided.length;
     if (left?.isAborted === true) return { committed, resolved, unresolved, decided };
   }
-  for (const [file, { length }] of groupBy(inContent, (conflict) => conflict.path)) {
+  for (const [file, { length }] of Map.groupBy(inContent, (conflict) => conflict.path)) {
     const outcome = await resolveFile({ context, repository, committer, tool }, file);
     if (outcome === null) continue;
     if (!('why' in outcome)) [committed, resolved] = [outcome, resolved + length];

@@ -8,7 +8,7 @@ import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import { STRONG_ACTIONS_MAX } from '../../consensus/limits.js';
-import { slicesOf, groupBy } from '../../core/collections.js';
+import { slicesOf } from '../../core/collections.js';
 import { rethrowIfBug, type WnError } from '../../core/errors.js';
 import { semaphore } from '../../core/pool.js';
 import { isRetryable, retry, sleep, type BackOff } from '../../core/retry.js';
@@ -170,7 +170,7 @@ export class BatchingConsensusClient extends ConsensusClient {
       const ledger = await this.ledger();
       await this.sign(ledger, groupIntoRequests(waiters.filter(({ pending }) => !pending.signed)));
       const ready = waiters.filter(({ pending }) => pending.signed !== undefined);
-      const byRequest = groupBy(ready, ({ pending }) => pending.signed!);
+      const byRequest = Map.groupBy(ready, ({ pending }) => pending.signed!);
       if (await this.settleDirectly(ledger, byRequest)) return;
       await Promise.all([...byRequest].map(([signed, sharers]) => this.settleFor(sharers, signed)));
     } catch (error) {

@@ -1,5 +1,4 @@
 /** What a line of the history changed: in a few words, and as the differences of files. */
-import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { commitsInRange, commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -103,7 +102,9 @@ export function touchedText(
   const ops = parts
     .slice(0, PARTS_READ_MAX)
     .flatMap((part) => opResults(replica, history.commit(part)));
-  const all = [...groupBy(ops, (op) => op['id']).values()].filter(([op]) => op?.path !== undefined);
+  const all = [...Map.groupBy(ops, (op) => op['id']).values()].filter(
+    ([op]) => op?.path !== undefined,
+  );
   if (all.length === 0)
     return [...new Set(ops.map(showOp))].join(', ') || 'content that isn’t here';
   const files = all.filter(([op]) => op?.['type'] !== 'folder');

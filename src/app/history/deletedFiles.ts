@@ -1,5 +1,5 @@
 /** Chooses the deleted files that a restore means, and the state from which each comes back. */
-import { getOrInsert, groupBy } from '../../core/collections.js';
+import { getOrInsert } from '../../core/collections.js';
 import { pathMatcher } from '../../core/text/pathPattern.js';
 import { commitsOfChange } from '../../repo/history/api.js';
 import { stateAtMoment, type Moment } from '../../repo/past/api.js';
@@ -90,7 +90,7 @@ export class DeletedFiles {
   async byCommit(deletions: readonly Deletion[]): Promise<readonly DeletedTogether[]> {
     const sorted = [...new Set(deletions)].sort((a, b) => Number(b.hlc - a.hlc));
     const groups: DeletedTogether[] = [];
-    for (const group of groupBy(sorted, (each) => this.changeOf(each)).values()) {
+    for (const group of Map.groupBy(sorted, (each) => this.changeOf(each)).values()) {
       const moment = momentBeforeDeletion(this.replica, group[0]!);
       const { view } = await stateAtMoment(this.replica, moment);
       const hasMoved = ({ node, path }: Deletion): boolean =>

@@ -2,7 +2,6 @@
  * Finds content that some commits have added and that the files no longer have. A summed diff leaves
  * it out, but whoever receives the commits can read it in the history.
  */
-import { groupBy } from '../../core/collections.js';
 import { commitsInRange, type CommitRef } from '../../repo/history/api.js';
 import type { Moment } from '../../repo/past/api.js';
 import { equalFieldsOrUnset } from '../../tree/fields/field.js';
@@ -36,7 +35,7 @@ export function findTakenBack(
 ): readonly TakenBackContent[] {
   const { view } = versions.replica;
   const found: { readonly path: string; readonly change: DiffWithVersions }[] = [];
-  for (const [node, steps] of groupBy([...stepsIn(versions, commits)], (step) => step.node)) {
+  for (const [node, steps] of Map.groupBy([...stepsIn(versions, commits)], (step) => step.node)) {
     // This saves reading the files of an import again.
     const isUntouchedSince = steps.length === 1 && view.pathOf(node) !== null;
     if (isUntouchedSince || view.typeOf(node) === 'folder') continue;
@@ -48,7 +47,7 @@ export function findTakenBack(
       if (!wantsAll) break;
     }
   }
-  return [...groupBy(found, ({ path }) => path)]
+  return [...Map.groupBy(found, ({ path }) => path)]
     .map(([path, own]) => ({
       path,
       deleted: view.entry(path) === null,

@@ -1,6 +1,5 @@
 /** `wn undo --author`: takes back an author's work of a period, and says what changes and what stays. */
 import { whyOpDenied } from '../../caps/verdict.js';
-import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type Op } from '../../core/model/op.js';
@@ -127,7 +126,7 @@ function describeOps({ view }: Replica, ops: readonly Op[]): ReadonlyMap<NodeId,
     return place === null ? '' : joinPath(pathAfter(place.parent), place.name);
   };
   const files = new Map<NodeId, UndoneFile>();
-  for (const [node, own] of groupBy(ops, (op) => ('node' in op ? op.node : ''))) {
+  for (const [node, own] of Map.groupBy(ops, (op) => ('node' in op ? op.node : ''))) {
     const has = (kind: Op['op']): boolean => own.some(({ op }) => op === kind);
     const from = lastKnownPath(view, node);
     const parts = [...new Set(own.flatMap(partOf))];

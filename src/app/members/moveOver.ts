@@ -5,7 +5,7 @@ import { MEMBER_ROLES, outranks } from '../../caps/enrolment.js';
 import { newKey, type NewKey, type RosterChange } from '../../caps/roster/changes.js';
 import { foldedName } from '../../caps/roster/records.js';
 import { ANCHOR_RIGHTS, type MemberKind, type MemberTerms } from '../../caps/roster/terms.js';
-import { groupBy, nonEmpty, slicesOf } from '../../core/collections.js';
+import { nonEmpty, slicesOf } from '../../core/collections.js';
 import { afterPartialChange, rethrowIfBug, WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
@@ -144,7 +144,7 @@ function findHolders(
   const lookup = new CapHolderLookup(replica);
   const skipped = new Set(leftOut.map((word) => findDeviceByNameOrId(replica, word)));
   const all = allCaps(replica);
-  const joined = groupBy(all, ({ cap }) => cap.prf);
+  const joined = Map.groupBy(all, ({ cap }) => cap.prf);
   const isOfCi = ({ cap }: SignedCap): boolean =>
     isRunnerCap(cap) || authority.roster.enrolment(cap.prf ?? '')?.kind === 'ticket';
   const free = all.filter(
@@ -157,7 +157,7 @@ function findHolders(
   );
   const holders: Holder[] = [];
   const others: SignedCap[] = [];
-  for (const [key, caps] of groupBy(free, ({ cap }) => cap.aud)) {
+  for (const [key, caps] of Map.groupBy(free, ({ cap }) => cap.aud)) {
     const widest = authority.actingCap(key, ports.clock.wallMs()) ?? caps[0]!;
     const users = lookup.kindOf(key) === 'ticket' ? (joined.get(widest.id) ?? []) : null;
     const terms = termsOf(widest, users !== null);
@@ -205,7 +205,7 @@ function changesFor(
     if (!nameOf.has(key)) nameOf.set(key, freeMemberName(name, isTaken));
     taken.add(foldedName(nameOf.get(key)!));
   }
-  const groups = groupBy(holders, ({ key }) => foldedName(nameOf.get(key)!));
+  const groups = Map.groupBy(holders, ({ key }) => foldedName(nameOf.get(key)!));
   const changes = [...groups.values()].map((group): RosterChange => {
     const name = nameOf.get(group[0]!.key)!;
     const keys = group.map(keyOf);

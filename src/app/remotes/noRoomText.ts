@@ -1,6 +1,5 @@
 /** Says what a remote has no room for, which files take the space, and how to go on. */
 import { posix } from 'node:path';
-import { groupBy } from '../../core/collections.js';
 import { unfinished } from '../../core/hints/commandName.js';
 import { sizeText } from '../../core/text/sizes.js';
 import { wn, elsewhere, workspacePath } from '../../core/hints/commandLine.js';
@@ -150,7 +149,7 @@ function plannedPurges(replica: Replica, shortage: Shortage): readonly Purge[] {
   const isAllowed = mayPurge(replica);
   // No other device can purge commits that it doesn't have.
   const known = takers.filter((file) => isAllowed || waits !== 'commits' || !refusedBytes(file));
-  const byWay = groupBy(filesToPurge(known, neededBytes), (file): Purge['way'] =>
+  const byWay = Map.groupBy(filesToPurge(known, neededBytes), (file): Purge['way'] =>
     !replica.view.record(file.node).shown ? 'deleted' : mayKeep(file) ? 'old' : 'present',
   );
   return [...byWay]
@@ -190,6 +189,6 @@ function targetsOf({ view, index, purges }: Replica, files: readonly FileSpace[]
     mixed.has(parentPath(path)) ? path : widest(parentPath(path));
   const pathOf = ({ node }: FileSpace): string => lastKnownPath(view, node);
   const alone = files.filter((file) => !mixed.has(pathOf(file)));
-  const byPath = groupBy(alone, (file) => widest(pathOf(file)));
+  const byPath = Map.groupBy(alone, (file) => widest(pathOf(file)));
   return [...byPath].map(([path, group]) => ({ path, files: group }));
 }

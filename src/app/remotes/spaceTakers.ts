@@ -3,7 +3,7 @@
  * no longer fits is often another one: a small spreadsheet, after a video has used up the quota.
  */
 import { posix } from 'node:path';
-import { getOrInsert, groupBy } from '../../core/collections.js';
+import { getOrInsert } from '../../core/collections.js';
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import {
@@ -77,7 +77,7 @@ export async function measureSpaceUse(
 
 /** Each large file by itself, and small ones by folder and extension. The largest group is first. */
 export function groupsOfFiles({ view }: Replica, files: readonly FileSpace[]): FileSpace[][] {
-  const groups = groupBy(files, (file) =>
+  const groups = Map.groupBy(files, (file) =>
     totalBytes(file) >= LARGE_FILE_BYTES ? file : patternOf(lastKnownPath(view, file.node)),
   );
   return [...groups.values()].sort((a, b) => sumOf(b) - sumOf(a));

@@ -5,7 +5,6 @@
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { unfinished } from '../../core/hints/commandName.js';
 import { LONG_MESSAGE_REFUSAL } from '../../core/model/commit.js';
-import { groupBy } from '../../core/collections.js';
 import { WnError, type Advice, adviceText } from '../../core/errors.js';
 import { logId, showId } from '../../core/model/ids.js';
 import { joinTexts, say, uniqueTexts, type UserText } from '../../core/phrase.js';
@@ -94,7 +93,7 @@ function byLog(
   replica: Replica,
   rejected: readonly RejectedRun[],
 ): readonly Omit<RefusedCommits, 'from' | 'by' | 'hint'>[] {
-  const logs = groupBy(rejected, ({ commits, why }) =>
+  const logs = Map.groupBy(rejected, ({ commits, why }) =>
     commits ? commits.dev + commits.epoch : why,
   );
   return [...logs.values()].map((runs) => {

@@ -3,7 +3,7 @@
  * of one page and counts the rest from the frontiers. With a path, it looks up the commits that
  * touched it.
  */
-import { groupBy, lowerBound, memoize, mergeSorted } from '../../core/collections.js';
+import { lowerBound, memoize, mergeSorted } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { stampLog, stampTime, type Hlc, type Stamp } from '../../core/model/hlc.js';
@@ -234,7 +234,7 @@ function selectOn(
   scopeOn: (node: NodeId) => Scope,
 ): Selection {
   const commits = touching(replica, nodes, scopeOn);
-  const byLog = groupBy(commits, ({ log }) => log);
+  const byLog = Map.groupBy(commits, ({ log }) => log);
   for (const refs of byLog.values()) refs.sort((a, b) => a.seq - b.seq);
   const strong = nodes
     .filter((node) => replica.view.record(node).strong !== null)

@@ -3,7 +3,7 @@ import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { lastWrites } from '../results/authorship.js';
 import { isRunnerCap, isTicketCap, type SignedCap } from '../../caps/cap.js';
-import { groupBy, nonEmpty } from '../../core/collections.js';
+import { nonEmpty } from '../../core/collections.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { NAME_BYTES_MAX } from '../../core/limits.js';
@@ -75,7 +75,7 @@ export function listDevicesByTicket(
   replica: Replica,
   options: DeviceListOptions,
 ): Page<DeviceResult> {
-  const groups = groupBy(allDevices(replica, options), ({ self, ticket }) =>
+  const groups = Map.groupBy(allDevices(replica, options), ({ self, ticket }) =>
     self ? null : ticket,
   );
   const shown = [...groups].flatMap(([ticket, devices]) => {

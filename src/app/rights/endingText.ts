@@ -1,5 +1,4 @@
 /** Words for the end of a right, for the terminal and the board. They fit a screen with any number of members. */
-import { groupBy } from '../../core/collections.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { shortTime } from '../results/authorship.js';
@@ -72,7 +71,7 @@ function stayingLines(
       ? [`if the same person has those, such as agents on its disk, ${again} with --with-invited`]
       : []),
     ...atMost(
-      [...groupBy(sameTicket, ({ ticket }) => ticket)],
+      [...Map.groupBy(sameTicket, ({ ticket }) => ticket)],
       ([ticket, devices]) =>
         say`${staying(devices, 'joined with the same ticket')}; to end ${devices.length === 1 ? 'it' : 'them'}, too: ${wn('cap revoke', [ticket.slice(0, 10)], { 'with-invited': true })}`,
     ),

@@ -7,7 +7,6 @@ import { capCovers } from '../../caps/attenuate.js';
 import { isRunnerCap, isTicketCap, type SignedCap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import { ANCHOR_RIGHTS, exceedsTerms } from '../../caps/roster/terms.js';
-import { groupBy } from '../../core/collections.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -46,7 +45,7 @@ export function otherRights(
     holders.kindOf(cap.aud) !== 'recovery' &&
     !(isRunnerCap(cap) && ids.has(cap.prf ?? '')) &&
     !(used.has(id) && isGuestTicket(authority.chainOf(id) ?? []));
-  const found = [...groupBy(inForce.filter(hasOwnLine), ({ cap }) => cap.aud).values()].flatMap(
+  const found = [...Map.groupBy(inForce.filter(hasOwnLine), ({ cap }) => cap.aud).values()].flatMap(
     (caps) =>
       beyondRole(replica, caps).map((signed): OtherRight => {
         const member = memberOfChain(authority, authority.chainOf(signed.id) ?? []);

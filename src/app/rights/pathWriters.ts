@@ -7,7 +7,6 @@ import { capCovers, nearestEnrolled } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { lastValidSeq, revokesChain, type Revocation } from '../../caps/revocation.js';
 import { capPermits } from '../../caps/verdict.js';
-import { groupBy } from '../../core/collections.js';
 import { hlcFromMs, hlcMs, showWallTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { Counts } from '../../core/counts.js';
@@ -150,7 +149,7 @@ function heldRights(
     other.untilMs < Math.min(one.untilMs, toMs + 1) ||
     other.revocations.some(reachesBack);
   // Leaves out a right that another one of the same holder includes. Of equal ones, the first stays.
-  return [...groupBy(all, ({ signed }) => signed.cap.aud).values()].flatMap((own) =>
+  return [...Map.groupBy(all, ({ signed }) => signed.cap.aud).values()].flatMap((own) =>
     own.filter((one, at) =>
       own.every(
         (other, index) => index === at || adds(one, other) || (at < index && !adds(other, one)),

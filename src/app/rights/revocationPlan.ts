@@ -8,7 +8,6 @@ import { leafOf, verifyChain, withExtraCaps, type CapChain } from '../../caps/at
 import type { SignedCap } from '../../caps/cap.js';
 import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { revokesChain, whyMayNotRevoke, type Revocation } from '../../caps/revocation.js';
-import { groupBy } from '../../core/collections.js';
 import type { CapId, DeviceId } from '../../core/model/ids.js';
 import type { LogPosition } from '../../core/model/op.js';
 import type { Draft } from '../../repo/draft.js';
@@ -34,7 +33,7 @@ export class RevocationPlan {
   ) {
     this.all = allCaps(replica);
     this.holders = new CapHolderLookup(replica);
-    this.givenBy = groupBy(this.all, ({ cap }) => cap.prf);
+    this.givenBy = Map.groupBy(this.all, ({ cap }) => cap.prf);
     this.named = new Set(caps.map(({ id }) => id));
     this.cut = since === null ? null : [...since].map(([log, seq]) => ({ log, seq }));
   }
@@ -56,7 +55,7 @@ export class RevocationPlan {
       const ended = caps.get(cap);
       return own.findIndex((by) => ended !== undefined && this.mayRevoke(ended, by));
     };
-    for (const [, ops] of [...groupBy(this.made, ableFor)].sort(([a], [b]) => b - a)) {
+    for (const [, ops] of [...Map.groupBy(this.made, ableFor)].sort(([a], [b]) => b - a)) {
       draft.nextRight();
       for (const op of ops) draft.add(op);
     }

@@ -2,7 +2,6 @@
  * Sets up and tests the logins of a schedule or of `wn up`, while their user is still there. Neither can
  * ask for a passphrase or password, so a login that works at the terminal may fail for them.
  */
-import { groupBy } from '../../core/collections.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { shell, wn } from '../../core/hints/commandLine.js';
 import { CONNECT_MS, REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
@@ -142,7 +141,7 @@ async function probeEachHost(
   endpoints: readonly Endpoint[],
   withoutAgent: boolean,
 ): Promise<readonly FailedProbe[]> {
-  const byHost = groupBy(endpoints, (endpoint) => {
+  const byHost = Map.groupBy(endpoints, (endpoint) => {
     if (!isBySsh(endpoint)) return endpoint.remote.name;
     const { user, host, port } = endpoint.ssh ?? (endpoint.storage as SshTarget);
     return JSON.stringify([user, host, port]);

@@ -2,7 +2,7 @@
  * Advises how to declare the fields that devices have raced for. Changes nothing.
  * docs/reference/schema.md has the rules.
  */
-import { groupBy, memoize } from '../../core/collections.js';
+import { memoize } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
@@ -149,7 +149,7 @@ function sourcesOf(replica: Replica, schema: Schema, loneVoter: DeviceId | null)
   const scopeOf = (node: NodeId): Scope | null =>
     supportsFields(pathOf(node)) ? scopes.of(pathOf(node)) : null;
   const files = [...view.walk()].filter(({ type }) => type === 'file').map(({ node }) => node);
-  const filesIn = groupBy(files, scopeOf);
+  const filesIn = Map.groupBy(files, scopeOf);
   let merged: ReadonlySet<string> | undefined;
   const isMerged = (commit: CommitRef): boolean =>
     (merged ??= classifyCommits(replica).merged).has(commitKey(commit));
@@ -161,7 +161,9 @@ function groupByField<Item extends { readonly node: NodeId; readonly field: stri
   { schema, scopeOf }: Sources,
   all: Iterable<Item>,
 ): readonly FieldGroup<Item>[] {
-  const groups = groupBy(all, ({ node, field }) => JSON.stringify([scopeOf(node)?.type, field]));
+  const groups = Map.groupBy(all, ({ node, field }) =>
+    JSON.stringify([scopeOf(node)?.type, field]),
+  );
   return [...groups]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, items]) => {
@@ -186,8 +188,10 @@ function summariseRaces(sources: Sources, group: FieldGroup<FieldHistory>): Race
     });
   const telling = races.filter(({ pattern }) => pattern !== 'other');
   const fitting =
-    telling.length === 0 ? races : largest(groupBy(telling, ({ pattern }) => REMEDIES[pattern]));
-  const newest = largest(groupBy(fitting, ({ pattern }) => pattern)).at(-1);
+    telling.length === 0
+      ? races
+      : largest(Map.groupBy(telling, ({ pattern }) => REMEDIES[pattern]));
+  const newest = largest(Map.groupBy(fitting, ({ pattern }) => pattern)).at(-1);
   if (newest === undefined) return null;
   return {
     type: scope.type,
@@ -215,7 +219,7 @@ function factsOf({ spec, items }: FieldGroup<FieldHistory>): FieldFacts {
   const firstValues = new Set(
     [spec?.default ?? null, spec?.values?.[0] ?? null].map((value) => flowText(value)),
   );
-  for (const [text, same] of groupBy(writes, ({ value }) => flowText(value))) {
+  for (const [text, same] of Map.groupBy(writes, ({ value }) => flowText(value))) {
     if (same.length > 1 && same.some(({ replaces }) => replaces.length === 0))
       firstValues.add(text);
   }

@@ -3,7 +3,7 @@
  * write names the version that it replaced, so grouping the writes by that version finds all races
  * without comparing pairs. Sets and counters have no races. `patterns.ts` interprets the races.
  */
-import { getOrInsert, groupBy, pushTo } from '../../core/collections.js';
+import { getOrInsert, pushTo } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { stampedOps } from '../../core/model/commit.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
@@ -66,7 +66,7 @@ export function* fieldHistories(
   const { writesByNode, editedTexts } = readCommits(replica);
   const strongValues = valuesOfStrongWrites(changes);
   for (const [node, ofNode] of writesByNode) {
-    for (const [field, writes] of groupBy(ofNode, (write) => write.field)) {
+    for (const [field, writes] of Map.groupBy(ofNode, (write) => write.field)) {
       writes.sort((a, b) => (a.at < b.at ? -1 : 1));
       const strongValueAt = (at: Stamp): FieldValue => strongValues.get(at + node + field) ?? null;
       yield { node, field, writes, races: racesOfWrites(replica, node, writes, strongValueAt) };
@@ -134,7 +134,7 @@ function racesOfWrites(
   strongValueAt: (at: Stamp) => FieldValue,
 ): readonly Race[] {
   const values = new Map(writes.map(({ at, value }) => [at, value]));
-  const successors = groupBy(writes, ({ replaces }) => replaces[0] ?? '');
+  const successors = Map.groupBy(writes, ({ replaces }) => replaces[0] ?? '');
   /** Follows a side until it forks, or until a write replaces another side's value, too. */
   const lastOfSide = (first: FieldWrite): FieldWrite => {
     for (let last = first; ;) {
@@ -171,7 +171,7 @@ function* listsInText(replica: Replica, node: NodeId): Generator<FieldHistory> {
   const listsAt = (heads: readonly TextOpId[]): ReadonlyMap<string, FieldValue> =>
     listsIn(fold.documents.textAt(node, document, heads));
   const edits = editsByCommit(fold.documents.ops(node, document));
-  const forks = [...groupBy(edits, ({ base }) => base.map(commitKey).sort().join()).values()]
+  const forks = [...Map.groupBy(edits, ({ base }) => base.map(commitKey).sort().join()).values()]
     .map((siblings) => concurrentAmong(history, siblings))
     .filter((rivals) => rivals.length > 1)
     .slice(-TEXT_RACES_PER_FILE_MAX);

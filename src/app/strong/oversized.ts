@@ -1,6 +1,5 @@
 /** Names the file that makes a strong commit too large. The group takes all of a commit or nothing. */
 import { STRONG_FIELDS_PER_NODE_MAX } from '../../consensus/limits.js';
-import { groupBy } from '../../core/collections.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
 import { nodeId, type NodeId } from '../../core/model/ids.js';
@@ -40,7 +39,7 @@ export function withLargestFile(replica: Replica, draft: StrongDraft, error: unk
 }
 
 function fieldWritesByNode({ writes }: StrongDraft) {
-  return groupBy(
+  return Map.groupBy(
     writes.filter((write) => write.action === 'set'),
     ({ node }) => node,
   );

@@ -31,7 +31,6 @@ import {
 } from './conflictsText.js';
 import { isAboutSave, listQuestions } from './questions.js';
 import { removeVersionCopies, writeVersionCopies } from '../../tree/conflicts/versionCopies.js';
-import { groupBy } from '../../core/collections.js';
 import { printText } from '../../core/phrase.js';
 import { answerQuestion } from './answers.js';
 
@@ -198,7 +197,7 @@ async function withCopies(
     own,
     new Set(notes.filter(isWhole).map(({ node }) => node)),
   );
-  const byNode = groupBy(left, ({ node }) => node);
+  const byNode = Map.groupBy(left, ({ node }) => node);
   return notes.map((note) => {
     const copies = isWhole(note) ? byNode.get(note.node)?.map(({ path }) => path) : undefined;
     return copies === undefined ? note : { ...note, copies };

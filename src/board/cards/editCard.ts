@@ -3,7 +3,6 @@
  * came since. Nothing is overwritten: if two people changed the same place, it becomes a conflict.
  */
 import { posix } from 'node:path';
-import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { createWorknode, type ChangeCommitter } from '../../tree/commit/edit.js';
@@ -190,7 +189,7 @@ function hasRuleForNames(schema: Schema, where: string): boolean {
 function usualFolder({ replica, work }: Repository, files: readonly FileSummary[]): string {
   const schema = work.schemaInForce();
   const cards = files.filter((one) => isTask(schema, one));
-  const byFolder = groupBy(cards, ({ entry }) => parentPath(entry.path));
+  const byFolder = Map.groupBy(cards, ({ entry }) => parentPath(entry.path));
   const { type, folder: declared } = placeOfNewTasks(schema);
   const place = declared.replace(/\/$/, '');
   const folders = [

@@ -1,6 +1,5 @@
 /** Lists the changes of one file or of the workspace. */
 import { resolvedPathIn } from '../../tree/paths/fileMessages.js';
-import { groupBy } from '../../core/collections.js';
 import { parseId, type NodeId } from '../../core/model/ids.js';
 import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
@@ -110,7 +109,9 @@ function changedFiles(
   only: ViewEntry | null,
 ): readonly ChangedFile[] {
   const changed: ChangedFile[] = [];
-  for (const [id, own] of groupBy(ops, (op) => (typeof op['id'] === 'string' ? op['id'] : ''))) {
+  for (const [id, own] of Map.groupBy(ops, (op) =>
+    typeof op['id'] === 'string' ? op['id'] : '',
+  )) {
     if (id === '' || (only !== null && !only.united.includes(parseId(id)))) continue;
     const node = parseId(id);
     // A folder that comes or goes with its files is no news.

@@ -1,7 +1,6 @@
 /** Looks up a command line in the table of Git's spellings. */
 import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { groupBy } from '../../core/collections.js';
 import { tryOr, WnError } from '../../core/errors.js';
 import { matchPattern, type Captures } from './pattern.js';
 import { GIT_FLAGS, GIT_SPELLINGS, type RowText } from './spellings.js';
@@ -13,7 +12,7 @@ export type GitAnswer =
   | { readonly runs: readonly string[]; readonly differs: UserText | undefined }
   | { readonly says: UserText };
 
-const PATTERNS = groupBy(
+const PATTERNS = Map.groupBy(
   Object.values(GIT_SPELLINGS)
     .flat()
     .flatMap((row) => ('native' in row ? [] : row.git.map((pattern) => ({ pattern, row })))),

@@ -9,7 +9,6 @@ import { anchorLagText } from '../../app/anchors/holdings.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { FORKED_REPAIR, FORKED_TEXT } from '../../app/workspace/ledgerForks.js';
-import { groupBy } from '../../core/collections.js';
 import { printText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { TextOutput } from '../output.js';
@@ -44,7 +43,10 @@ export function renderAnchorsScreen(
     );
     out.prose(outcomeText(status));
   }
-  for (const [problem, group] of groupBy(members, ({ problem }) => problem && out.printed(problem)))
+  for (const [problem, group] of Map.groupBy(
+    members,
+    ({ problem }) => problem && out.printed(problem),
+  ))
     if (problem !== undefined) out.prose`${mark} ${namesInProse(group.map(nameOf))}: ${problem}`;
   for (const member of members) {
     const { device, hint, rightless } = member;

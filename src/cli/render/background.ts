@@ -5,7 +5,6 @@ import { firstFew } from '../../core/text/firstFew.js';
 import type { BackgroundStatus, DeviceStatus } from '../../app/findings/backgroundStatus.js';
 import { NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
 import { unsentFilesText } from '../../app/remotes/openUploads.js';
-import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -33,7 +32,7 @@ export function renderBackground(
   out.fittedTable(listed.map((each) => [nameOf(each), wayText(each), stateText(each, nowMs)]));
   if (listed.length === devices.length) return;
   const rest = devices.filter((each) => !listed.includes(each));
-  for (const [state, group] of groupBy(rest, groupText))
+  for (const [state, group] of Map.groupBy(rest, groupText))
     out.prose`${countWithNoun(group.length, 'more device')} ${state}: ${firstFew(group.map(nameOf), NAMES_SHOWN)}`;
   const [seeOne, listAll] = [wn('status', { device: 'NAME' }), wn('status', { all: true })];
   out.footnote(say`to see one: ${seeOne}; to list all: ${listAll}`);

@@ -15,7 +15,6 @@ import { renderFileChange } from './changes.js';
 import { renderFileRows } from './fileRows.js';
 import { remoteText } from './sync.js';
 import { releaseText } from '../../core/text/tagName.js';
-import { groupBy } from '../../core/collections.js';
 
 /** `withPatch` is the user's command with `-p`. */
 export function renderDryRun(result: DryRunResult, withPatch: UserText, out: TextOutput): void {
@@ -90,7 +89,7 @@ function renderRelease(
 }
 
 function renderPurgeSteps(historyOnly: readonly HistoryOnlyFile[], out: TextOutput): void {
-  for (const [deleted, files] of groupBy(historyOnly, (file) => file.deleted)) {
+  for (const [deleted, files] of Map.groupBy(historyOnly, (file) => file.deleted)) {
     const path = files.length > 1 ? asTyped('PATH') : workspacePath(files[0]!.path);
     const what = deleted ? 'a deleted file' : 'all earlier versions of a file';
     out.nextStep(`To erase ${what} first`, wn('purge', [path], { keep: !deleted }));

@@ -3,7 +3,6 @@ import type { CopyFinding, FindingKind } from '../../app/findings/finding.js';
 import { groupSimilar, NAMES_SHOWN, type Mergeable } from '../../app/findings/mergeEqual.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
-import { groupBy } from '../../core/collections.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import type { TextOutput } from '../output.js';
@@ -48,7 +47,7 @@ export function renderFindingLines(
   showsAll: boolean,
 ): void {
   const shown = findings.filter(({ line }) => line !== null);
-  for (const [kind, ofKind] of groupBy(shown, (each) => each.kind)) {
+  for (const [kind, ofKind] of Map.groupBy(shown, (each) => each.kind)) {
     const limit = out.style.isTerminal && !showsAll ? LIMITS[kind] : undefined;
     const group =
       out.style.isPlain && !showsAll
@@ -84,7 +83,7 @@ function withEachCauseOnce(
   findings: readonly CopyFinding[],
   out: TextOutput,
 ): readonly PrintedFinding[] {
-  const groups = groupBy(findings, (each) => lineFor(each, '', out));
+  const groups = Map.groupBy(findings, (each) => lineFor(each, '', out));
   return [...groups.values()].map((group) => {
     const first = group[0]!;
     if (group.length === 1) return fromCurrentFolder(first, out);
@@ -112,7 +111,7 @@ export function renderFindingTable(
     ? findings.map((shown) => ({ shown, count: 1, rest: null }))
     : groupSimilar(findings);
   let isCut = groups.some(({ rest }) => rest !== null);
-  for (const [check, rows] of groupBy(groups, ({ shown }) => shown.check)) {
+  for (const [check, rows] of Map.groupBy(groups, ({ shown }) => shown.check)) {
     const bad = rows.filter(({ shown }) => shown.level !== 'ok');
     const worstFirst = bad.toSorted((a, b) => a.shown.level.localeCompare(b.shown.level));
     const hidden = new Set(showsAll ? [] : worstFirst.slice(ROWS_PER_CHECK_MAX));

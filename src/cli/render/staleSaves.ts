@@ -1,6 +1,5 @@
 /** Shows saves that lacked received changes. */
 import { lackedLines, type StaleSaveResult } from '../../app/results/staleSave.js';
-import { groupBy } from '../../core/collections.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { TextOutput } from '../output.js';
 
@@ -10,7 +9,7 @@ export function renderStaleSaveList(
   out: TextOutput,
 ): void {
   const { style } = out;
-  for (const [path, saves] of groupBy(all, (save) => save.path)) {
+  for (const [path, saves] of Map.groupBy(all, (save) => save.path)) {
     out.line`${style.bold(path)}  ${style.yellow('saved without changes of another device')}`;
     for (const { kind, added, removed } of saves) {
       const lines =

@@ -10,7 +10,6 @@ import { newAnchorHintSuffix } from '../../app/remotes/advice.js';
 import type { RemoteStatus } from '../../app/remotes/remotes.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
-import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
 import { unsentFilesText } from '../../app/remotes/openUploads.js';
 import { unsentText } from '../../app/remotes/unsentWork.js';
@@ -47,7 +46,7 @@ export function renderUnsyncedFolders<Status extends CopyStatus>(
   const isUntold = ({ kind }: CopyFinding): boolean => kind === 'stopped_syncing';
   const untold = new Set(findings.filter(isUntold).map(({ subject }) => subject));
   const left = new Set([...unsynced, ...untold]);
-  for (const paths of groupBy([...left], (path) => path.split('/', 1)[0]).values()) {
+  for (const paths of Map.groupBy([...left], (path) => path.split('/', 1)[0]).values()) {
     if (paths.length === 1) continue;
     let folder = paths[0]!;
     for (const path of paths)
@@ -83,7 +82,7 @@ export function renderRemoteSummary(
     if (remote.sending !== undefined)
       out.prose`Still to send to ${nameWithHost(remote)}: ${unsentFilesText(remote.sending)}.`;
   const isSending = status.remotes.some(({ sending }) => sending !== undefined);
-  for (const group of groupBy(working, distanceOf).values()) {
+  for (const group of Map.groupBy(working, distanceOf).values()) {
     const { ahead, behind } = group[0]!;
     const names = namesOf(group);
     const oldest = group.flatMap(({ lastOkAt }) => lastOkAt ?? []).sort()[0];
@@ -95,7 +94,7 @@ export function renderRemoteSummary(
     else if (todo !== '') out.prose`${todo} ${names}. Last sync: ${when(oldest)}.`;
     else if (!isSending) out.prose`In sync with ${names}, as of ${when(oldest)}.`;
   }
-  for (const group of groupBy(failing, causeOf).values()) {
+  for (const group of Map.groupBy(failing, causeOf).values()) {
     const { refusedAt, lockedAt, failure } = group[0]!;
     const [mark, names] = [yellow('!'), namesOf(group)];
     if (lockedAt !== undefined)

@@ -3,7 +3,6 @@ import { countChangedLines } from '../../app/history/changes.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import type { RemoteResult, SyncResult, SyncSummary } from '../../app/sync/types.js';
-import { groupBy } from '../../core/collections.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';
@@ -65,7 +64,7 @@ function renderReceived(result: SyncResult, summary: SyncSummary, out: TextOutpu
 /** Remotes that failed for the same cause share a line. */
 function renderOtherRemotes(remotes: readonly RemoteResult[], out: TextOutput): void {
   const others = remotes.filter(({ ok, mailbox }) => !ok || mailbox);
-  for (const [text, group] of groupBy(others, remoteText)) {
+  for (const [text, group] of Map.groupBy(others, remoteText)) {
     const names = group.map(({ name }) => name);
     out.prose`${out.style.yellow(namesInProse(names))}: ${text}`;
   }

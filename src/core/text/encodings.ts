@@ -12,11 +12,6 @@ export type Encoding = 'ascii' | 'utf-8' | 'utf-16le' | 'utf-16be' | 'legacy';
 /** Maps each byte to one character, so that it keeps the bytes of any code page. */
 export const BYTES_AS_CHARACTERS = 'bytes';
 
-/** Bytes 0x80 to 0x9f of Windows-1252. Some versions of Node.js decode them as control characters. */
-const WINDOWS_1252 =
-  '\u20ac\x81\u201a\u0192\u201e\u2026\u2020\u2021\u02c6\u2030\u0160\u2039\u0152\x8d\u017d\x8f' +
-  '\x90\u2018\u2019\u201c\u201d\u2022\u2013\u2014\u02dc\u2122\u0161\u203a\u0153\x9d\u017e\u0178';
-
 // eslint-disable-next-line no-control-regex -- control characters are what it looks for
 const CONTROL = /[\x00-\x08\x0e-\x19\x1c-\x1f]/;
 
@@ -50,10 +45,6 @@ export function isAscii(text: string): boolean {
 export function decodeWith(label: string, bytes: Uint8Array): string | null {
   if (label === BYTES_AS_CHARACTERS || label === 'ascii')
     return Buffer.from(bytes).toString('latin1');
-  if (label === 'windows-1252') {
-    const text = Buffer.from(bytes).toString('latin1');
-    return text.replace(/[\x80-\x9f]/g, (byte) => WINDOWS_1252[byte.charCodeAt(0) - 0x80]!);
-  }
   return tryOr(null, () => new TextDecoder(label, { fatal: true, ignoreBOM: true }).decode(bytes));
 }
 

@@ -2,7 +2,7 @@
  * Finds keys and tokens in a text. Each form needs enough of a real secret that a mention in prose
  * doesn't match. A token has a prefix and a least length, because its issuer may lengthen it.
  */
-import { groupBy, memoize } from '../collections.js';
+import { memoize } from '../collections.js';
 
 /**
  * A secret is a match of `start` and then of `rest`. Neither has flags or capturing groups. `start`
@@ -143,7 +143,7 @@ let starts: StartSearch | undefined;
  * there, which is much faster than a search for each form.
  */
 function makeStartSearch(): StartSearch {
-  const byLast = [...groupBy(SECRET_FORMS, ([, start]) => start.source.slice(-1))];
+  const byLast = [...Map.groupBy(SECRET_FORMS, ([, start]) => start.source.slice(-1))];
   const branches = byLast.map(
     ([last, forms]) => `[${last}](?<=${forms.map(([, start]) => `(${start.source})`).join('|')})`,
   );

@@ -3,7 +3,6 @@
  * choose between the versions of a conflict. So a conflict ends only if the text has its other
  * version now, and the undo of a decision lists again what that decision closed.
  */
-import { groupBy } from '../../core/collections.js';
 import { editsBetween } from '../diff/diff.js';
 import type { DiffEdit } from '../diff/myers.js';
 import {
@@ -143,10 +142,10 @@ function isLostBack(
 /** Joins the clashes that came from different texts. Of two equal ones, the first stays. */
 function combined(clashes: readonly OpenClash[]): readonly OpenClash[] {
   const distinct = Array.from(
-    groupBy(clashes, ({ range, lost }) => `${range.join()} ${lost}`).values(),
+    Map.groupBy(clashes, ({ range, lost }) => `${range.join()} ${lost}`).values(),
     ([first]) => first!,
   );
-  const changesAt = groupBy(distinct.filter(isWaitingChange), ({ range }) => range.join());
+  const changesAt = Map.groupBy(distinct.filter(isWaitingChange), ({ range }) => range.join());
   const pairs = distinct.filter(
     ({ waiting, range }) => waiting === 'parked' && changesAt.get(range.join())!.length === 1,
   );

@@ -33,7 +33,7 @@ export function startModuleThread(
     throw error;
   }
   thread.on('message', onMessage);
-  thread.on('error', ({ name, message }) => onMessage({ error: { name, message } }));
+  thread.on('error', ({ name, message }: Error) => onMessage({ error: { name, message } }));
   thread.on('exit', () =>
     onMessage({ error: { name: 'Error', message: 'the module ended early' } }),
   );

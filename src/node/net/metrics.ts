@@ -3,7 +3,7 @@
  * bound, and readers of metrics need not know them. Groups are told apart by the beginning of their
  * workspace's id, up to a bound, and other anchors by the beginning of their key.
  */
-import type { Counter, Gauge, Registry } from 'prom-client';
+import type { Counter, Gauge, Registry } from '@prometheus-io/client';
 
 /** Consensus groups with a label of their own in the metrics. */
 const ANCHOR_GROUP_LABELS_MAX = 64;
@@ -105,7 +105,7 @@ export type RenderMetrics = () => Promise<{ readonly type: string; readonly body
 
 /** Creates a Prometheus registry with the default process metrics, and helpers to add more. */
 export async function createMetricsRegistry() {
-  const prometheus = (await import('prom-client')).default;
+  const prometheus = (await import('@prometheus-io/client')).default;
   const registry = new prometheus.Registry();
   prometheus.collectDefaultMetrics({ register: registry });
   const registers: Registry[] = [registry];
@@ -170,12 +170,12 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
 
 /** Creates the gauges that have a value for each workspace. Returns the function that sets them. */
 function createWorkspaceGauges(
-  prometheus: Pick<typeof import('prom-client'), 'Counter' | 'Gauge'>,
+  prometheus: Pick<typeof import('@prometheus-io/client'), 'Counter' | 'Gauge'>,
   registers: Registry[],
   gauges: AnchorGauges,
 ): () => Promise<void> {
-  const all: Gauge[] = [];
-  const gauge = (name: string, help: string, ...labels: string[]): Gauge => {
+  const all: Gauge<string>[] = [];
+  const gauge = (name: string, help: string, ...labels: string[]): Gauge<string> => {
     const labelNames = ['workspace', ...labels];
     const created = new prometheus.Gauge({ name, help, registers, labelNames });
     all.push(created);
@@ -248,10 +248,10 @@ function createWorkspaceGauges(
 
 /** Creates the metrics of jobs. Returns the function that sets them. */
 function createJobMetrics(
-  prometheus: Pick<typeof import('prom-client'), 'Counter' | 'Gauge'>,
+  prometheus: Pick<typeof import('@prometheus-io/client'), 'Counter' | 'Gauge'>,
   registers: Registry[],
 ): (jobs: ReadonlyMap<string, JobGauges>) => void {
-  const gauge = (name: string, help: string): Gauge =>
+  const gauge = (name: string, help: string): Gauge<'workspace' | 'queue'> =>
     new prometheus.Gauge({ name, help, registers, labelNames: ['workspace', 'queue'] });
   const due = gauge('wn_jobs_due', 'Jobs that a worker could take now.');
   const oldest = gauge('wn_jobs_oldest_due_seconds', 'Time for which the oldest of them is due.');

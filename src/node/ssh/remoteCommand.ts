@@ -17,7 +17,7 @@ const REMOTE_STDOUT_BYTES_MAX = 64 * 1024 * 1024;
 export const WN_MISSING_REASON = 'wn_missing';
 export const NODE_MISSING_REASON = 'node_missing';
 
-export const INSTALL_HINT = say`install it with Node.js 20.19 or newer: run ${shell`npm pack`} in a checkout of wn, copy the file there, and run there ${shell`npm install -g --prefix ~/.local ./wn-sync-wn-*.tgz`}`;
+export const INSTALL_HINT = say`install it with Node.js 26 or newer: run ${shell`npm pack`} in a checkout of wn, copy the file there, and run there ${shell`npm install -g --prefix ~/.local ./wn-sync-wn-*.tgz`}`;
 
 export interface RemoteServeCommand {
   /** The program there, and the user's words after it. */
@@ -124,9 +124,10 @@ export function noWnAnswerError(
       details: { host, stderr, reason: 'restricted_key' },
     });
   }
-  const found = stderr.split(`${NEEDS_NODE_TEXT}, but found `)[1]?.split('\n')[0];
+  // The launcher and `bin/wn.js` both begin with these words.
+  const found = stderr.split(`${NEEDS_NODE_TEXT}, but `)[1]?.split(/[;\n]/)[0];
   if (found !== undefined) {
-    return new WnError('unreachable', `on ${host}, ${NEEDS_NODE_TEXT}, but found ${found}`, {
+    return new WnError('unreachable', `on ${host}, ${NEEDS_NODE_TEXT}, but ${found}`, {
       safe: 'nothing was exchanged',
       hint: 'install the current LTS release there, for example with nvm, then repeat this command',
       details: { ...details, reason: NODE_MISSING_REASON },

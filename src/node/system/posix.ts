@@ -115,7 +115,7 @@ export const POSIX: OperatingSystem = {
   },
 };
 
-/** Node.js 20 would cut a longer path silently, and so make the socket in another place. */
+/** For a longer path, Node.js says only EINVAL. */
 export function whyTooLongForSocket(path: string, bytesMax: number): string | null {
   return Buffer.byteLength(path) > bytesMax ? `its path has more than ${bytesMax} bytes` : null;
 }

@@ -2,7 +2,6 @@
  * Sends and accepts purge orders. An order travels as its receipt, in a run of a log that no device
  * can have. So every way of syncing carries it, and ahead of the stand-ins that it vouches for.
  */
-import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import {
@@ -62,7 +61,7 @@ export class OrderIntake {
     const { standIns, ...order } = await ledger.readOrder(receipt);
     if (purges.has(order.id)) return false;
     const scope = purgeScopeOf([...purges.all, order]);
-    const entries = groupBy(await ledger.listings(scope), ({ original }) => original);
+    const entries = Map.groupBy(await ledger.listings(scope), ({ original }) => original);
     const isRight = ({ original, standIn }: StandInListing): boolean =>
       (entries.get(original) ?? this.listingsOf(original, scope))?.some(
         (own) => own.original === original && own.standIn === standIn,

@@ -7,7 +7,7 @@ import { leafOf } from '../../caps/attenuate.js';
 import type { Cap } from '../../caps/cap.js';
 import { whyHolderMayNotUse } from '../../caps/verdict.js';
 import { toHex } from '../../core/bytes.js';
-import { getOrInsert, groupBy } from '../../core/collections.js';
+import { getOrInsert } from '../../core/collections.js';
 import { hlcMs, stampTime, type Hlc } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
@@ -65,7 +65,7 @@ export function findTag(replica: ReplicaState, name: string): Tag | null {
 
 /** Sorted by name. */
 export function listTags(replica: ReplicaState): readonly Tag[] {
-  const byName = [...groupBy(storedMoves(replica), ({ name }) => name)];
+  const byName = [...Map.groupBy(storedMoves(replica), ({ name }) => name)];
   return byName
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([name, stored]) => {

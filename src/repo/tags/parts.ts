@@ -3,7 +3,6 @@
  * as its salt. So 0.9.0 sees the move, passes the state on unchanged, and never computes files for it.
  */
 import { toHex } from '../../core/bytes.js';
-import { groupBy } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { list, record, text, validated } from '../../core/encoding/codec.js';
 import { WnError } from '../../core/errors.js';
@@ -52,7 +51,7 @@ export function storeParts(sorted: readonly StoredPart[], purges: number): Store
   const { moment: first } = needed[0]!;
   // With an older count, one purge would end the check of the hash for all later releases.
   if (needed.length === 1 && first.purges === purges) return first;
-  const parts = Array.from(groupBy(needed, ({ encoded }) => encoded).values(), (same) => ({
+  const parts = Array.from(Map.groupBy(needed, ({ encoded }) => encoded).values(), (same) => ({
     keys: same.map(({ key }) => key),
     moment: same[0]!.moment,
   }));

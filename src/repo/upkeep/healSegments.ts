@@ -3,7 +3,6 @@
  * its peers that the log ends before the damage, so that they send the rest as in any sync. A commit
  * with the id that the index has is the lost one, whoever sends it.
  */
-import { groupBy } from '../../core/collections.js';
 import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { verifyCommit, type Commit } from '../../core/model/commit.js';
 import { decodePayload, encodePayload } from '../../core/model/frame.js';
@@ -197,7 +196,7 @@ async function rewriteCompleteSegments(replica: Replica): Promise<void> {
 export function partlyHealedSegments(replica: Replica): ReadonlyMap<LogId, readonly Uint8Array[]> {
   const { replacements, state } = replica.knownDamage;
   const streams = new Map<LogId, readonly Uint8Array[]>();
-  for (const [log, segments] of groupBy(state.segments, (segment) => segment.log)) {
+  for (const [log, segments] of Map.groupBy(state.segments, (segment) => segment.log)) {
     const earliest = segments.reduce((a, b) => (a.first < b.first ? a : b));
     const gaps = missingCommitsOf(earliest);
     const lost = gaps.find((at) => !replacements.has(commitKey(at)));

@@ -1,5 +1,4 @@
 /** The versions of large files: which are current, which are old, and which chunks only old ones use. */
-import { groupBy } from '../../core/collections.js';
 import { hlcMs, stampTime } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
@@ -46,7 +45,7 @@ interface BodyChange {
 export async function largeFiles(replica: ReplicaState): Promise<readonly LargeFile[]> {
   const nodes = replica.tables.suffixes(key.table('largeFile'));
   if (nodes.length === 0) return [];
-  const strong = groupBy(strongBodyChanges(await strongChangesOf(replica)), ({ node }) => node);
+  const strong = Map.groupBy(strongBodyChanges(await strongChangesOf(replica)), ({ node }) => node);
   const ordinary = bodyChangesByNode(replica, nodes);
   const omitted = new OmittedFolders(replica);
   return nodes.flatMap((node) => {
@@ -76,7 +75,7 @@ export function bodyChangesByNode(
     if (op.op !== 'field' || op.path[0] !== ATTRIBUTE.body) continue;
     changes.push({ node: op.node, timeMs: hlcMs(stampTime(at)), ref: blobOfBodyOp(op) });
   }
-  return groupBy(changes, ({ node }) => node);
+  return Map.groupBy(changes, ({ node }) => node);
 }
 
 /** The blobs that ordinary commits have written as the content of a file. */

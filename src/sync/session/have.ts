@@ -17,7 +17,7 @@ import {
 } from './headsVector.js';
 import type { AdvertisedLogHead, CommitRun, SyncStoreQueries } from './store.js';
 import { hex, id, list, record, uint, validated, type Codec } from '../../core/encoding/codec.js';
-import { getOrInsert, groupBy, compareStrings } from '../../core/collections.js';
+import { getOrInsert, compareStrings } from '../../core/collections.js';
 
 export const EPOCH_BYTES = 8;
 const HEAD_BYTES = 8;
@@ -32,7 +32,7 @@ export function compareNewestHeadFirst(a: BranchHead, b: BranchHead): number {
 }
 
 export function vectorOf(entries: readonly AdvertisedLogHead[]): HeadsVector {
-  const logs = [...groupBy(entries, logKey).values()].map((ofLog) => {
+  const logs = [...Map.groupBy(entries, logKey).values()].map((ofLog) => {
     const { dev, epoch } = ofLog[0]!;
     const heads = ofLog.map(({ seq, head }) => ({ seq, head: head.slice(0, 2 * HEAD_BYTES) }));
     return {

@@ -4,7 +4,6 @@
  * can't be read now is tried again at the next exchange.
  */
 import { toHex } from '../../core/bytes.js';
-import { groupBy } from '../../core/collections.js';
 import type { WnError } from '../../core/errors.js';
 import { STORAGE_LISTINGS_MAX, STORED_SMALL_SEGMENT_BYTES } from '../../core/limits.js';
 import type { StoredFile } from '../../core/ports.js';
@@ -157,7 +156,7 @@ class Exchange {
   private unreadFiles(): readonly UnreadFile[] {
     const { session, healer } = this;
     const { segments } = session.memory;
-    const byWriter = groupBy(segments, ({ writer }) => writer);
+    const byWriter = Map.groupBy(segments, ({ writer }) => writer);
     const isPassed = ({ writer, last }: ListedSegment): boolean =>
       byWriter.get(writer)?.some((each) => each.last >= last && !each.tried) === true;
     const waiting = segments.filter(({ tried, goneMs }) => Boolean(tried) && goneMs === undefined);

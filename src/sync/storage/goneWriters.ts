@@ -6,7 +6,6 @@
  * merge at once, the newest copy of each frame stays.
  */
 import { toHex } from '../../core/bytes.js';
-import { groupBy } from '../../core/collections.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import { logId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -47,7 +46,7 @@ export function replacedSegments(
   listed: readonly ListedSegment[],
 ): readonly ListedSegment[] {
   const present = known.filter(({ goneMs }) => goneMs === undefined);
-  const byWriter = groupBy(present, ({ writer }) => writer);
+  const byWriter = Map.groupBy(present, ({ writer }) => writer);
   // A writer that has lost its memory and its folder uses its numbers again, so a name isn't enough.
   const replaced = present.flatMap((merged) => {
     if (merged.replaces === undefined) return [];
@@ -57,7 +56,7 @@ export function replacedSegments(
       return part?.size === size && isCovered(part);
     });
   });
-  const ranges = groupBy(replaced, ({ writer }) => writer);
+  const ranges = Map.groupBy(replaced, ({ writer }) => writer);
   return listed.filter((part) =>
     ranges.get(part.writer)?.some((range) => containsSegmentRange(range, part)),
   );
@@ -68,7 +67,7 @@ export function chooseGoneSegments(
   { memory, self, given }: StorageSession,
   listed: readonly ListedSegment[],
 ): readonly ListedSegment[] {
-  const known = groupBy(memory.segments, ({ writer }) => writer);
+  const known = Map.groupBy(memory.segments, ({ writer }) => writer);
   const isGone = ({ writer, first, last, tag }: ListedSegment): boolean => {
     const read = known.get(writer)?.find((each) => each.first === first && each.last === last);
     if (read?.tag !== tag || read.tried !== undefined) return false;
@@ -79,7 +78,7 @@ export function chooseGoneSegments(
   const others = withoutSupersededSegments(listed).filter(
     ({ writer }) => writer !== self && isDeviceFolder(writer),
   );
-  const folders = [...groupBy(others, ({ writer }) => writer).values()];
+  const folders = [...Map.groupBy(others, ({ writer }) => writer).values()];
   if (folders.length < MERGED_FOLDERS_MIN) return [];
   const gone = folders
     .filter((parts) => parts.every(isGone))

@@ -6,7 +6,6 @@
  * earlier ones, and the storage would grow with the square of their number.
  */
 import { toHex } from '../../core/bytes.js';
-import { groupBy } from '../../core/collections.js';
 import type { StoredFile, NamedBytes } from '../../core/ports.js';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { leafOf } from '../../caps/attenuate.js';
@@ -160,7 +159,7 @@ export class Keyring {
     const mayDelete = ({ folder, writer, isFinal }: KnownKeysFile): boolean =>
       isFinal ||
       (!inUse.has(folder) && (given.storage.deletesOnlyAsListed === true || !readers.has(writer)));
-    const byKey = groupBy(memory.keysFiles, ({ key }) => key);
+    const byKey = Map.groupBy(memory.keysFiles, ({ key }) => key);
     const retired = memory.keys
       .map(({ key }) => byKey.get(key) ?? [])
       .map((files) => ({ files, shown: filesNamingOutsiders(files, readers) }))

@@ -14,7 +14,6 @@ import {
   type TimedFrame,
 } from './segment.js';
 import { type FrameImporter, MessageAssemblers } from '../intake.js';
-import { groupBy } from '../../core/collections.js';
 import { hasDetachedGroup } from '../../core/model/frame.js';
 import { logKey } from '../session/have.js';
 import { PartAssembler } from '../session/pack.js';
@@ -74,7 +73,7 @@ function usableSpans(
 ): readonly CommitSpan[] {
   const isUnusable = (run: CommitRun): boolean =>
     orNull(() => run.payloads.some(hasDetachedGroup) || isSuperseded(run)) === true;
-  const byLog = groupBy(runsInSegment(segment).filter(isUnusable), logKey);
+  const byLog = Map.groupBy(runsInSegment(segment).filter(isUnusable), logKey);
   return segment.spans.flatMap((span) => {
     const runs = byLog.get(logKey(span)) ?? [];
     const to = runs.reduce((last, { firstSeq }) => Math.min(last, firstSeq - 1), span.to);
@@ -111,7 +110,7 @@ export async function importSegments(
     intake.hasGap ||= typeof opened === 'string';
     return opened;
   };
-  const lanes = [...groupBy(parts, ({ writer }) => writer).values()].map((own): Lane => {
+  const lanes = [...Map.groupBy(parts, ({ writer }) => writer).values()].map((own): Lane => {
     return {
       next: null,
       frames: framesOf(own, fetchOrNoteGap, read),

@@ -8,7 +8,7 @@
  * zero, so that every version deletes them after a revocation or a purge.
  */
 import { toHex } from '../../core/bytes.js';
-import { groupBy, slicesOf } from '../../core/collections.js';
+import { slicesOf } from '../../core/collections.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import type { Deflate, FileStorage } from '../../core/ports.js';
 import {
@@ -106,7 +106,7 @@ export async function fetchStoredStartingPoint(
 ): Promise<StartingPoint> {
   const folder = startingPointsFolderName(workspace);
   const listed = segmentsInListing(await storage.list(folder)).filter(isStartingPoint);
-  const parts = [...groupBy(listed, ({ writer }) => writer).values()].at(-1) ?? [];
+  const parts = [...Map.groupBy(listed, ({ writer }) => writer).values()].at(-1) ?? [];
   const keys = known.map(({ key }) => Buffer.from(key, 'hex'));
   const point: Uint8Array[] = [];
   let bytes = 0;

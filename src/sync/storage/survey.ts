@@ -2,7 +2,7 @@
  * Compares a storage's list with what this copy knows of it: which segments to read, which have
  * disappeared, and which commits the storage holds.
  */
-import { compareStrings, groupBy } from '../../core/collections.js';
+import { compareStrings } from '../../core/collections.js';
 import { logKey } from '../session/have.js';
 import type { AdvertisedLogHead, SyncStoreQueries } from '../session/store.js';
 import type { KnownSegment } from './memory.js';
@@ -113,7 +113,7 @@ export function combinedSpansOf(
 
 /** Returns a test whether `segments` have all commits and entries of another segment. */
 export function isCoveredBy(segments: readonly KnownSegment[]): (other: KnownSegment) => boolean {
-  const held = groupBy(joinSpans(segments.flatMap(({ spans }) => spans)), logKey);
+  const held = Map.groupBy(joinSpans(segments.flatMap(({ spans }) => spans)), logKey);
   const hasCommits = (span: CommitSpan): boolean =>
     held.get(logKey(span))?.some(({ from, to }) => from <= span.from && to >= span.to) === true;
   const hasEntries = ({ branch, after, upTo }: StrongSpan): boolean =>
@@ -149,7 +149,7 @@ export function vectorHeldByStorage(
 ): readonly AdvertisedLogHead[] {
   const entries: AdvertisedLogHead[] = [];
   const spans = joinSpans(known.flatMap((segment) => segment.spans));
-  for (const ofLog of groupBy(spans, logKey).values()) {
+  for (const ofLog of Map.groupBy(spans, logKey).values()) {
     const { dev, epoch, from, to } = ofLog[0]!;
     // A continued log doesn't begin with number 0.
     if (from > 0 && store.headsAt(dev, epoch, from - 1).length > 0) continue;

@@ -3,7 +3,6 @@
  * it holds for each command, the board, MCP and the library, without their doing anything.
  */
 import { utf8 } from '../../core/bytes.js';
-import { groupBy } from '../../core/collections.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type NodeType, type Op } from '../../core/model/op.js';
@@ -35,7 +34,7 @@ export function fillWithoutSecrets<Sink extends OpSink>(
 
   const ops = [...draft.planned()];
   const moved = new Map(ops.flatMap((op) => (op.op === 'place' ? [[op.node, op] as const] : [])));
-  const edits = new Map(groupBy(ops.filter(addsContent), ({ node }) => node));
+  const edits = new Map(Map.groupBy(ops.filter(addsContent), ({ node }) => node));
   const pathOf = (node: NodeId): string => {
     const place: Place | undefined = moved.get(node) ?? created.get(node);
     if (place !== undefined) return joinPath(pathOf(place.parent), place.name);

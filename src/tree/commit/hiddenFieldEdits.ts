@@ -3,7 +3,6 @@
  * the text that it is rendered over. A rename to an ending such as `.txt` hides an edit of a field,
  * and so does front matter that isn't valid. `mergeForms.ts` commits the result.
  */
-import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
@@ -93,7 +92,7 @@ function textEditsAsFields(
         return isField && !(own && own.has(key)) && !isSameValue(value, before.get(key));
       });
   });
-  return [...groupBy(typed, ({ key }) => key)].flatMap(([key, edits]) => {
+  return [...Map.groupBy(typed, ({ key }) => key)].flatMap(([key, edits]) => {
     const values = edits.map(({ value }) => value);
     return opsForTypedValues(replica, node, key, before.get(key), values);
   });

@@ -3,7 +3,6 @@
  * another file was copied over it. A new worknode would cut off its history, claims and links for a
  * mere guess. So the commit only marks the worknode, and `wn conflicts` lists concurrent edits.
  */
-import { groupBy } from '../../core/collections.js';
 import { orNull, unlessDamaged } from '../../core/errors.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { register } from '../../crdt/register.js';
@@ -89,7 +88,10 @@ export class ReplacementFinder {
       const { found, moves } = this.findings;
       const moved = found.added.filter(({ path }) => moves.moved.has(path));
       const hashes = new Set([...found.modified, ...moved].map((item) => item.hash));
-      this.originals = groupBy(this.places.state.entries.withHashes(hashes), (entry) => entry.hash);
+      this.originals = Map.groupBy(
+        this.places.state.entries.withHashes(hashes),
+        (entry) => entry.hash,
+      );
     }
     return this.originals.get(hash) ?? [];
   }

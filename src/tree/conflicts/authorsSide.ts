@@ -1,7 +1,6 @@
 /** Finds the side of each conflict that one author wrote. */
 import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { groupBy } from '../../core/collections.js';
 import { isWaitingChange, rangesOverlap } from '../../crdt/text/clashes.js';
 import type { Replica } from '../../repo/replica.js';
 import { authorsStamp, type ConflictingWrite } from './chooseSide.js';
@@ -37,7 +36,7 @@ export function conflictsOfAuthor(
       );
     }),
   );
-  const byNode = groupBy([...own], ({ node }) => node);
+  const byNode = Map.groupBy([...own], ({ node }) => node);
   const isAtOwnPlace = (conflict: Conflict): boolean =>
     conflict.kind === 'text' &&
     !isWaitingChange(conflict.place.clash) &&

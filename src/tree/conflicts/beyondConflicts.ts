@@ -2,7 +2,6 @@
  * Finds what an old version of a file with a conflict takes back besides the conflict. People restore
  * their own version to win a conflict, and that version lacks all else that has merged.
  */
-import { groupBy } from '../../core/collections.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isText } from '../../core/phrase.js';
@@ -72,7 +71,7 @@ function conflictsByFile(
   const conflicts = listConflicts(replica, paths).filter(
     ({ kind, path }) => kind !== 'late' && replica.view.entry(path)?.type === 'file',
   );
-  return groupBy(conflicts, ({ path }) => path);
+  return Map.groupBy(conflicts, ({ path }) => path);
 }
 
 /** Compares the restored text with that outcome of the conflicts which is most like it. */
@@ -111,7 +110,9 @@ function outcomesOf(
     conflict.kind === 'text' ? conflict.place.clash.lostBy.log : null;
   const all =
     typeof whole === 'string'
-      ? [...groupBy(conflicts, authorOf).values()].map((own) => wholeVersions(replica, file, own))
+      ? [...Map.groupBy(conflicts, authorOf).values()].map((own) =>
+          wholeVersions(replica, file, own),
+        )
       : [whole];
   return all.flatMap((each) => (isText(each) ? [] : [each.mine, each.theirs]));
 }

@@ -2,7 +2,6 @@
  * Finds who has written each version of a clash, for the list of conflicts. A merge names the ops of
  * its two sides, and later merges depend on those names. With a third author, they may be wrong.
  */
-import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isWaitingChange, rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
 import type { TextOpId } from '../../crdt/text/op.js';
@@ -20,7 +19,7 @@ export function withTrueAuthors(
 ): readonly OpenClash[] {
   const deleterOf = deleterFinder(replica, node, text);
   const conflicts = clashes.filter((clash) => !isWaitingChange(clash));
-  const replacing = groupBy(conflicts, ({ lostBy }) => nameOf(lostBy));
+  const replacing = Map.groupBy(conflicts, ({ lostBy }) => nameOf(lostBy));
   // A later merge may have replaced the kept version, which is then the lost one of another clash.
   const keeperOf = (clash: OpenClash): TextOpId => {
     const chain = new Set([clash]);

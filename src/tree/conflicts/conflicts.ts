@@ -4,7 +4,6 @@
  * content, deletes that concurrent work undid, equal names, moves to several places, and late work
  * under a claim. `resolve.ts` settles them.
  */
-import { groupBy } from '../../core/collections.js';
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
@@ -196,7 +195,7 @@ function* inNames(replica: Replica): Iterable<Conflict> {
   const { view } = replica;
   const wanted = ({ node, path, name }: ViewEntry): string =>
     joinPath(parentPath(path), view.record(node).placed?.name ?? name);
-  for (const [path, others] of groupBy(suffixed(replica), wanted)) {
+  for (const [path, others] of Map.groupBy(suffixed(replica), wanted)) {
     const keeper = view.entry(path);
     if (keeper === null) continue;
     // Two jobs of one name both run. Each answer would rename one, which workers then refuse.

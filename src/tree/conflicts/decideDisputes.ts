@@ -2,7 +2,6 @@
  * Changes the state of lost races: begins them, notes what the user was shown, and takes the user's
  * decisions. It commits nothing. The next update of the files writes the result (`racedEdits.ts`).
  */
-import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -127,7 +126,7 @@ async function storeNote(
 
 /** From now on, an edit of one of these places decides it. */
 export async function markShown(work: WorkCopy, disputes: readonly RaceDispute[]): Promise<void> {
-  const files = groupBy(disputes, ({ node }) => node);
+  const files = Map.groupBy(disputes, ({ node }) => node);
   const mark = async (): Promise<void> => {
     const notes = readLostNotes(work.replica);
     for (const [node, shown] of files) {
@@ -173,7 +172,7 @@ export async function decideDisputes(
   }
   const uncommitted = await asUncommitted(work, listed);
   await work.transact(async (state) => {
-    const decisions = [...groupBy(uncommitted, ({ node }) => node).values()].map((disputes) => {
+    const decisions = [...Map.groupBy(uncommitted, ({ node }) => node).values()].map((disputes) => {
       const first = disputes[0]!;
       const { from, path } = first;
       requireUnchanged(work, first);
@@ -212,7 +211,7 @@ async function asUncommitted(
   work: WorkCopy,
   listed: readonly RaceDispute[],
 ): Promise<readonly RaceDispute[]> {
-  const committed = groupBy(
+  const committed = Map.groupBy(
     listed.filter(({ commits }) => commits),
     ({ node }) => node,
   );

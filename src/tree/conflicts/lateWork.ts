@@ -2,7 +2,6 @@
  * Late work as a conflict: changes under a claim that the next holder began without. The file shows
  * them. Somebody decides whether they stay or are undone.
  */
-import { groupBy } from '../../core/collections.js';
 import { claimKey } from '../../core/model/claimMark.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -101,12 +100,12 @@ function groupedByCommits(
   conflicts: readonly LateConflict[],
 ): readonly { readonly commits: readonly CommitRef[]; readonly nodes: ReadonlySet<NodeId> }[] {
   const timeOf = (ref: CommitRef): bigint => replica.history.record(ref)?.hlc ?? 0n;
-  const byNode = [...groupBy(conflicts, ({ node }) => node)].map(([node, works]) => {
+  const byNode = [...Map.groupBy(conflicts, ({ node }) => node)].map(([node, works]) => {
     const all = works.flatMap((work) => commitsOfLateWork(replica, work));
     const distinct = [...new Map(all.map((ref) => [commitKey(ref), ref])).values()];
     return { node, commits: distinct.sort((a, b) => (timeOf(a) < timeOf(b) ? -1 : 1)) };
   });
-  const groups = groupBy(byNode, ({ commits }) => commits.map(commitKey).join());
+  const groups = Map.groupBy(byNode, ({ commits }) => commits.map(commitKey).join());
   return [...groups.values()].map((group) => ({
     commits: group[0]?.commits ?? [],
     nodes: new Set(group.map(({ node }) => node)),

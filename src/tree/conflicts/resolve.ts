@@ -5,7 +5,6 @@
  * shows, and `lost` takes what doesn't. `both` keeps the two versions of a text or file, and a value
  * replaces them.
  */
-import { groupBy } from '../../core/collections.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
 import { unfinished } from '../../core/hints/commandName.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
@@ -384,7 +383,7 @@ function chosenByNode(
     const places = 'places' in conflict ? (conflict.places ?? []) : [];
     return places.map((place) => ({ conflict, place, version: place.kept }));
   });
-  return groupBy(chosen, ({ conflict }) => conflict.node);
+  return Map.groupBy(chosen, ({ conflict }) => conflict.node);
 }
 
 /** `conflict` is any of those in the text. */

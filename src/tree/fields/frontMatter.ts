@@ -4,7 +4,6 @@
  * end)`. `renderFields.ts` decides which keys are fields.
  */
 import { isMap, isScalar, type Pair, type YAMLMap } from 'yaml';
-import { groupBy } from '../../core/collections.js';
 import { YAML_CHARS_MAX } from '../../core/limits.js';
 import { isValidFieldKey, type FieldValue } from './field.js';
 import { parseSimpleFrontMatter } from './simpleFrontMatter.js';
@@ -177,7 +176,7 @@ let lastParsed: TextAndMatter | undefined;
 function parseAndJoinRepeated(text: string): FrontMatterParseResult {
   const matter = parseFrontMatter(text);
   if (!matter.ok || matter.repeated.length === 0) return matter;
-  const repeated = groupBy(matter.repeated, ({ key }) => key);
+  const repeated = Map.groupBy(matter.repeated, ({ key }) => key);
   const entries = matter.entries.map((entry) => {
     const others = repeated.get(entry.key) ?? [];
     if (others.length === 0 || entry.value === undefined) return entry;

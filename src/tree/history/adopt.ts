@@ -3,7 +3,6 @@
  * changes; this device commits the difference. So an adopted change merges with later work as the
  * original would have. Values that others wrote in its place stay, and are reported.
  */
-import { groupBy } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
@@ -195,7 +194,7 @@ function fill(draft: Draft, adopting: AdoptionContext, adopted: readonly Revoked
   // Parents come first. Otherwise a folder could be moved into one that is still inside it.
   const { view } = adopting.after;
   const depthOf = (node: NodeId): number => lastKnownPath(view, node).split('/').length;
-  const planned = [...groupBy(changes, ({ node }) => node)]
+  const planned = [...Map.groupBy(changes, ({ node }) => node)]
     .map(([node, ofNode]) => ({ node, ops: ofNode.map(({ op }) => op), depth: depthOf(node) }))
     .sort((a, b) => a.depth - b.depth)
     .flatMap(({ node, ops }) => opsFor(adopting, node, ops));
@@ -234,7 +233,7 @@ function opsFor(adopting: AdoptionContext, node: NodeId, changes: readonly Op[])
 
 function fieldOps(adopting: AdoptionContext, node: NodeId, changes: readonly Op[]): readonly Op[] {
   const written = changes.filter((op) => op.op === 'field');
-  return [...groupBy(written, ({ path }) => pathKey(path)).values()].flatMap((ops) =>
+  return [...Map.groupBy(written, ({ path }) => pathKey(path)).values()].flatMap((ops) =>
     adoptFieldOps(adopting, node, ops[0]!.path, ops),
   );
 }

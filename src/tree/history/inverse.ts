@@ -3,7 +3,6 @@
  * them. A create becomes a delete, and a delete a revive. `inverseField.ts`, `inverseText.ts` and
  * `inverseMoves.ts` do the rest. Parts that others have changed since stay, and are reported.
  */
-import { groupBy } from '../../core/collections.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { unfinished } from '../../core/hints/commandName.js';
 import { stampedOps } from '../../core/model/commit.js';
@@ -80,7 +79,7 @@ function begin(replica: Replica, chain: readonly CommitRef[], { only, parts }: I
   const changes = chain
     .flatMap((ref) => changesIn(replica, ref))
     .filter(({ node }) => only?.has(node) !== false);
-  const byNode = groupBy(changes, ({ node }) => node);
+  const byNode = Map.groupBy(changes, ({ node }) => node);
   return {
     ...findUndoneCommits(replica, chain, byNode.keys()),
     replica,
@@ -189,7 +188,7 @@ function withoutOverruledDeletes(
 
 function invertChanges(taking: InverseState, node: NodeId, changes: readonly OpOfChange[]): void {
   const { replica, parts } = taking;
-  const ofKind = groupBy(changes, ({ op }) => op.op);
+  const ofKind = Map.groupBy(changes, ({ op }) => op.op);
   const [revive] = ofKind.get('revive') ?? [];
   const adopted = revive !== undefined && isAdopted(taking, node);
   const isHidden = wasHidden(taking, node);
@@ -224,7 +223,7 @@ function invertEdits(taking: InverseState, node: NodeId, edits: readonly OpOfCha
     ofVersions ?? (texts.length > 0 ? inverseText(replica, node, texts, taking) : null);
   taking.ops.push(...(content?.ops ?? []));
   if (content?.isPartial === true) parts.report(node, 'changed since');
-  const byPath = groupBy(history, ({ op }) => (op.op === 'field' ? pathKey(op.path) : ''));
+  const byPath = Map.groupBy(history, ({ op }) => (op.op === 'field' ? pathKey(op.path) : ''));
   const paths = edits.flatMap(({ op }) => (op.op === 'field' ? [op.path] : []));
   let formerText: string | undefined;
   for (const [key, path] of new Map(paths.map((each) => [pathKey(each), each]))) {

@@ -7,7 +7,6 @@
  *   undo LAST: 12 autosaves from FIRST
  *   undo LAST: 30 commits of NAME        followed by a line FIRST..LAST for each log
  */
-import { groupBy } from '../../core/collections.js';
 import { showId, type CommitId } from '../../core/model/ids.js';
 import { commitByPrefix, commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -52,7 +51,7 @@ export function periodUndoMessage(
   commits: readonly CommitRef[],
 ): string {
   const { length } = lastParts(replica, commits);
-  const ranges = [...groupBy(commits, ({ log }) => log).values()].map(
+  const ranges = [...Map.groupBy(commits, ({ log }) => log).values()].map(
     (ofLog) => `${nameOf(replica, ofLog[0]!)}..${nameOf(replica, ofLog.at(-1)!)}`,
   );
   // A device chooses its own name, which must not add a line to the list.

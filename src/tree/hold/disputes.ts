@@ -4,7 +4,6 @@
  * one since its versions parted. A commit takes effect whole or not at all. So if a held file of code
  * or settings lacks a commit, the other files of that commit are held, too.
  */
-import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
 import {
@@ -68,7 +67,7 @@ export function filesOfState(
 /** Leaves out conflicts in files that this copy doesn't write. */
 export function openDisputes(replica: Replica): readonly Dispute[] {
   const omitted = new OmittedFolders(replica);
-  const byNode = groupBy(conflictsInProgramFiles(replica), ({ node }) => node);
+  const byNode = Map.groupBy(conflictsInProgramFiles(replica), ({ node }) => node);
   return [...byNode].flatMap(([node, all]) =>
     omitted.hasNode(node) ? [] : disputeOf(replica, all),
   );

@@ -3,7 +3,7 @@
  * written them again. Equal bytes count first, then shared lines. A path that is still in use keeps
  * its worknode unless its text no longer continues the recorded one.
  */
-import { groupBy, pushTo } from '../../core/collections.js';
+import { pushTo } from '../../core/collections.js';
 import { Counts } from '../../core/counts.js';
 import { fractionOfLinesKept } from '../../crdt/diff/diff.js';
 import { baseName } from '../paths/names.js';
@@ -82,14 +82,14 @@ function equalFiles(matching: Matching): { pairs: Pair[]; ambiguous: string[] } 
   );
   const keyOf = ({ type, hash }: TreeEntry | ScannedItem): string => `${type} ${hash}`;
   const nameOf = ({ path }: TreeEntry | ScannedItem): string => baseName(path);
-  const entriesByKey = groupBy(entries, keyOf);
+  const entriesByKey = Map.groupBy(entries, keyOf);
   const found = { pairs: [] as Pair[], ambiguous: [] as string[] };
-  for (const [key, now] of groupBy(items, keyOf)) {
+  for (const [key, now] of Map.groupBy(items, keyOf)) {
     const before = entriesByKey.get(key) ?? [];
     const isUnique = before.length === 1 && now.length === 1;
-    const named = groupBy(before, isUnique ? () => '' : nameOf);
+    const named = Map.groupBy(before, isUnique ? () => '' : nameOf);
     const count = found.pairs.length;
-    for (const [name, [item, ...rivals]] of groupBy(now, isUnique ? () => '' : nameOf)) {
+    for (const [name, [item, ...rivals]] of Map.groupBy(now, isUnique ? () => '' : nameOf)) {
       const [entry, ...others] = named.get(name) ?? [];
       if (entry && item && rivals.length + others.length === 0) found.pairs.push([entry, item]);
     }
@@ -195,7 +195,7 @@ function candidateFinder(
   entries: readonly TreeEntry[],
 ): (item: ScannedItem, text: string) => readonly TreeEntry[] {
   const stem = ({ path }: TreeEntry | ScannedItem): string => stemOf(baseName(path));
-  const byStem = groupBy(entries, stem);
+  const byStem = Map.groupBy(entries, stem);
   const byLine = new Map<number, TreeEntry[]>();
   for (const entry of entries) {
     for (const line of lineHashes(matching.before(entry) ?? '')) {

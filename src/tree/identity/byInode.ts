@@ -3,7 +3,6 @@
  * renaming: it moves the old file to a backup's name, or a temporary file over it. The document then
  * stays at its path.
  */
-import { groupBy } from '../../core/collections.js';
 import type { ScannedItem } from '../scan/scan.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import { isMadeUpName, isSideName, type Matching } from './matching.js';
@@ -46,8 +45,10 @@ export function pairByInode(matching: Matching): void {
 function findRenames(matching: Matching): readonly Rename[] {
   const { entries, items } = matching;
   const isFile = ({ type }: TreeEntry | ScannedItem): boolean => type !== 'folder';
-  const now = groupBy([...items.values()].filter(isFile), ({ stat }) => matching.inodeKey(stat));
-  const before = groupBy([...entries.values()].filter(isFile), ({ stamp }) =>
+  const now = Map.groupBy([...items.values()].filter(isFile), ({ stat }) =>
+    matching.inodeKey(stat),
+  );
+  const before = Map.groupBy([...entries.values()].filter(isFile), ({ stamp }) =>
     matching.inodeKey(stamp),
   );
   return [...before].flatMap(([key, [entry, ...linked]]) => {

@@ -3,7 +3,7 @@
  * their lines. If those lines counted as a sign of a rename, edits of a deleted note would land in the
  * next one.
  */
-import { getOrInsert, groupBy } from '../../core/collections.js';
+import { getOrInsert } from '../../core/collections.js';
 import { fractionOfLinesKept } from '../../crdt/diff/diff.js';
 import { hasWords } from '../../crdt/merge/outline/syntax.js';
 import { baseName, parentPath } from '../paths/names.js';
@@ -67,14 +67,14 @@ function distinctiveLinesReader(
         if (entry === undefined || (entry.stamp?.size ?? 0) > COMPARED_BYTES_MAX) return [];
         return [...new Set(textOf(entry)?.split('\n'))].map((line) => ({ line, path }));
       });
-    return groupBy(lines, ({ line }) => line);
+    return Map.groupBy(lines, ({ line }) => line);
   };
   let folders: ReadonlyMap<string, readonly string[]> | undefined;
   let inTemplates: PathsByLine | undefined;
   const inFolders = new Map<string, PathsByLine>();
   return (entry) => {
     const folder = parentPath(entry.path);
-    folders ??= groupBy(tracked.keys(), parentPath);
+    folders ??= Map.groupBy(tracked.keys(), parentPath);
     inTemplates ??= linesOf([...tracked.keys()].filter((path) => TEMPLATE_PATH.test(path)));
     const inFolder = getOrInsert(inFolders, folder, () => linesOf(folders?.get(folder) ?? []));
     const compared = [inFolder, inTemplates];

@@ -3,7 +3,7 @@
  * most of its files went along, because others' new files follow it: one file that moves from
  * `internal` to `public` must not take them there.
  */
-import { getOrInsert, groupBy } from '../../core/collections.js';
+import { getOrInsert } from '../../core/collections.js';
 import { Counts } from '../../core/counts.js';
 import { baseName, byPath, joinPath, parentPath } from '../paths/names.js';
 import type { ScannedItem } from '../scan/scan.js';
@@ -75,7 +75,7 @@ function votesForFolders({ pairs, entries, items }: Matching): ReadonlyMap<strin
     }
   };
   for (const [path, entry] of pairs) vote(entry.path, path, 1);
-  const byName = groupBy(items.keys(), baseName);
+  const byName = Map.groupBy(items.keys(), baseName);
   for (const from of entries.keys()) {
     const namesakes = byName.get(baseName(from)) ?? [];
     if (namesakes.length > NAMESAKES_MAX) continue;

@@ -2,7 +2,6 @@
  * Finds worknodes by a path that they had before they, or a folder above them, were renamed. A
  * deleted worknode keeps its last path (`lastPath.ts`), so it isn't covered here.
  */
-import { groupBy } from '../../core/collections.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';
@@ -61,7 +60,7 @@ function placementIntervals(
       return { node, since, until, place: placeOf(parent, name) };
     });
   });
-  return groupBy(stays, ({ place }) => place);
+  return Map.groupBy(stays, ({ place }) => place);
 }
 
 function placeOf(parent: NodeId, name: string): string {

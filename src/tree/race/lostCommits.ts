@@ -2,7 +2,6 @@
  * Reads the edits of ordinary commits that a strong commit has overruled, as the two versions that a
  * three-way merge needs. Only reads.
  */
-import { groupBy } from '../../core/collections.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { CommitRef, Frontier } from '../../repo/history/api.js';
 import { stateAtFrontier, type FoldedState } from '../../repo/past/api.js';
@@ -20,7 +19,7 @@ export interface LostCommits {
 
 export function lostCommitsAmong(node: NodeId, refs: readonly CommitRef[]): readonly LostCommits[] {
   const sorted = refs.toSorted((a, b) => a.seq - b.seq);
-  return [...groupBy(sorted, ({ log }) => log)].map(([log, own]) => {
+  return [...Map.groupBy(sorted, ({ log }) => log)].map(([log, own]) => {
     return { node, log, first: own[0]!.seq, last: own.at(-1)!.seq };
   });
 }

@@ -2,7 +2,7 @@
  * Finds who has written a place of a text that is stored as one value. A search for the place's words
  * would name the wrong person, since settings repeat their lines. So this compares positions.
  */
-import { groupBy, lowerBound } from '../../core/collections.js';
+import { lowerBound } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
 import type { DiffEdit } from '../../crdt/diff/myers.js';
@@ -68,7 +68,7 @@ export class RivalChanges {
   rivalsAt(range: Clash['range'], piece: string): readonly RivalText[] {
     const touching = this.touching(range);
     const inside = touching.filter((change) => rangesOverlap(change.range, range));
-    const byRival = [...groupBy(inside.length > 0 ? inside : touching, ({ rival }) => rival)];
+    const byRival = [...Map.groupBy(inside.length > 0 ? inside : touching, ({ rival }) => rival)];
     // In notes and nested data, a place may be a part of a changed line.
     const writer =
       byRival.find(([, changes]) => this.changed(range, changes) === piece) ??

@@ -5,7 +5,6 @@ import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import { isWaitingChange, type OpenClash } from '../../crdt/text/clashes.js';
 import type { Replica } from '../../repo/replica.js';
-import { groupBy } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { register } from '../../crdt/register.js';
 import type { NodeOp } from '../../repo/fold/api.js';
@@ -70,7 +69,7 @@ function withReopenedAsEdits(
   writes: ReadonlyMap<Stamp, WholeTextWrite>,
 ): ReadonlyMap<Stamp, WholeTextWrite> {
   const result = new Map(writes);
-  const siblings = groupBy(writes, ([at, { replaces }]) => {
+  const siblings = Map.groupBy(writes, ([at, { replaces }]) => {
     const ref = commitOfStamp(history, at);
     return ref === null ? at : `${ref.log} ${ref.seq} ${replaces.join()}`;
   });

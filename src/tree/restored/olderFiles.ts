@@ -2,7 +2,6 @@
  * Finds the differences between a restored folder and its tree state that nobody has made: the files
  * are merely older. A commit would take them for edits and deletes, and undo newer work. Only reads.
  */
-import { groupBy } from '../../core/collections.js';
 import { unlessDamaged } from '../../core/errors.js';
 import { isDatedBefore } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -196,7 +195,7 @@ function missingEntries(all: Comparison, olderNodes: ReadonlySet<NodeId>): reado
   const gonePaths = new Set(gone.map(({ path }) => path));
   const topOf = (path: string): string =>
     gonePaths.has(parentPath(path)) ? topOf(parentPath(path)) : path;
-  return [...groupBy(gone, ({ path }) => topOf(path))].flatMap(([top, entries]) => {
+  return [...Map.groupBy(gone, ({ path }) => topOf(path))].flatMap(([top, entries]) => {
     // The copy has the file where it was before a move.
     if (entries.some(({ node }) => olderNodes.has(node))) return entries;
     if (entries.some(({ node }) => movedByUser.has(node))) return [];

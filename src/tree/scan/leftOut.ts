@@ -2,7 +2,6 @@
  * Keeps a commit from deleting what is still on disk, in a place that the commit leaves out: under a
  * refused or ignored name, or behind a link. Other devices keep such files at their old paths.
  */
-import { groupBy } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
@@ -241,7 +240,7 @@ function findUnderIgnoredNames(
 ): Whereabouts {
   const links = added.filter(({ type }) => type === 'symlink');
   const linked = links.flatMap(({ path }) => linkDestination(path, dir.readLink(path) ?? '') ?? []);
-  const byInode = groupBy(gone, ({ stamp }) => stamp?.ino);
+  const byInode = Map.groupBy(gone, ({ stamp }) => stamp?.ino);
   const samples = sampleFiles(gone);
   const whereabouts: Whereabouts = new Map();
   for (const path of [...ignored.toSorted(), ...linked]) {

@@ -8,7 +8,6 @@
  * ("racy Git"). The same goes for folders whose names were tracked or forgotten without a change on
  * disk (`TreeEntries.unlist`).
  */
-import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { StatSignature, TreeEntry } from '../snapshot/entry.js';
@@ -39,7 +38,7 @@ export function fullyTrackedFolderEntries(
   const folders = new Map(
     put.flatMap((each) => (each.type === 'folder' ? [[each.path, each]] : [])),
   );
-  const byFolder = groupBy(fresh, parentPath);
+  const byFolder = Map.groupBy(fresh, parentPath);
   return listed.flatMap(({ path, stamp, rules, added }): TreeEntry[] => {
     const node = path === '' ? null : nodeOf(path);
     if (node === null || (byFolder.get(path)?.length ?? 0) !== added) return [];

@@ -1,5 +1,4 @@
 /** The list of the files that `../conflicts/versionCopies.ts` has written, which no commit takes. */
-import { groupBy } from '../../core/collections.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -34,7 +33,7 @@ export function readVersionCopies({ ports }: Replica): readonly VersionCopy[] {
 export function withoutVersionCopies(replica: Replica, found: ScanResult): ScanResult {
   const copies = found.added.length === 0 ? [] : readVersionCopies(replica);
   if (copies.length === 0) return found;
-  const byName = groupBy(copies, ({ path }) => baseName(path));
+  const byName = Map.groupBy(copies, ({ path }) => baseName(path));
   const added = found.added.filter(
     (item) => byName.get(baseName(item.path))?.some(({ hash }) => hash === item.hash) !== true,
   );

@@ -5,7 +5,6 @@
  * A scan marks the entries that it has met by number. Snapshot entries come first, in tree order;
  * later ones follow in the order in which they were added.
  */
-import { groupBy } from '../../core/collections.js';
 import type { NodeType } from '../../core/model/op.js';
 import type { FileStat, PackedFileStats } from '../../core/ports.js';
 import { isUntouched, packEntry, type TreeEntry } from './entry.js';
@@ -62,7 +61,7 @@ export class TreeEntries {
   /** Numbers of a folder's direct entries, without the snapshot's files that `skip` passes over. */
   within(folder: string, skip?: SkipFiles): readonly number[] {
     const kept = this.snapshot.within(folder, skip).filter((number) => this.replaced[number] === 0);
-    this.laterByFolder ??= groupBy(this.laterByPath.keys(), parentPath);
+    this.laterByFolder ??= Map.groupBy(this.laterByPath.keys(), parentPath);
     const later = (this.laterByFolder.get(folder) ?? []).map((path) => this.find(path));
     return [...kept, ...later.filter((number) => number >= 0)];
   }

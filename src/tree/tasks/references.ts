@@ -3,7 +3,6 @@
  * as `[[api]]` or `[API](api.md)`, or a path from the top or beside the task. A former path still
  * works after a rename, and after another file has taken the name.
  */
-import { groupBy } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import { parseId, type NodeId } from '../../core/model/ids.js';
@@ -80,7 +79,7 @@ export class TaskReferences {
   /** The tasks that have this id in the field which `wn.yaml` names for it. */
   private withTaskId(id: string): readonly Task[] {
     if (this.schema.types.every(({ task }) => task.id === null)) return [];
-    this.byTaskId ??= groupBy([...this.replica.view.walk()], ({ node, path }) => {
+    this.byTaskId ??= Map.groupBy([...this.replica.view.walk()], ({ node, path }) => {
       const field = this.schema.taskRulesOf(path).id;
       const own = field === null ? null : readField(this.replica, node, path, field);
       return typeof own === 'string' || typeof own === 'number' ? plainId(String(own)) : '';
@@ -186,7 +185,7 @@ export class TaskReferences {
 
   /** Links in notes name a file without its folder. */
   private onlyOneNamed(path: string): Task | null {
-    this.named ??= groupBy([...this.replica.view.walk()], ({ name }) =>
+    this.named ??= Map.groupBy([...this.replica.view.walk()], ({ name }) =>
       nameKey(name.toLowerCase()),
     );
     const [only = null, other] = this.named.get(nameKey(baseName(path).toLowerCase())) ?? [];

@@ -4,7 +4,6 @@
  * may be wrong, so the user gets to see the note, and can make the other choice.
  */
 import { fromHex, toHex } from '../../core/bytes.js';
-import { groupBy } from '../../core/collections.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { CommitId, NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
@@ -175,7 +174,7 @@ export async function noteStaleSaves(
   const stored = readStaleSaveNotes(storage).filter((note) => isStored(replica, note));
   const wasReplaced = ({ node }: TreeEntry): boolean => replaced.get(node) !== undefined;
   if (stored.length + late.length === 0 && !put.some(wasReplaced)) return [];
-  const notes = new Map<NodeId, readonly StaleSaveNote[]>(groupBy(stored, ({ node }) => node));
+  const notes = new Map<NodeId, readonly StaleSaveNote[]>(Map.groupBy(stored, ({ node }) => node));
   const isLate = new Set(late);
   const dropping: StaleSave[] = [];
   for (const entry of put) {

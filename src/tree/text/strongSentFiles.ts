@@ -4,7 +4,6 @@
  * edits count as edits of the version sent. A file is remembered until it matches another version,
  * since several requests may be undecided.
  */
-import { groupBy } from '../../core/collections.js';
 import {
   asArray,
   asUint,
@@ -100,7 +99,7 @@ export async function readStrongSentFiles(storage: Storage): Promise<StrongSentF
     const entry = unpackEntry(Buffer.from(text as Uint8Array), 0);
     return entry === null ? [] : [{ entry, after: asUint(after, 'entry') }];
   });
-  return groupBy(files, ({ entry }) => entry.node);
+  return Map.groupBy(files, ({ entry }) => entry.node);
 }
 
 /**

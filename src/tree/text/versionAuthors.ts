@@ -2,7 +2,7 @@
  * Finds who wrote the versions in a conflict of whole files. A save or an undo writes those versions
  * again, and a text can hold the edits of several people. `mine` must still mean the user's own work.
  */
-import { compareStrings, groupBy, lowerBound } from '../../core/collections.js';
+import { compareStrings, lowerBound } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
@@ -29,7 +29,7 @@ export function changesContent(op: Op): boolean {
 /** Each log's last edit of the text, of those that `counts` accepts. `ops` and the result are newest first. */
 function lastEditsIn(ops: readonly NodeOp[], counts: (edit: NodeOp) => boolean): readonly NodeOp[] {
   const edits = ops.filter((edit) => edit.op.op === 'text' && counts(edit));
-  return [...groupBy(edits, (edit) => edit.ref.log).values()].map(([last]) => last!);
+  return [...Map.groupBy(edits, (edit) => edit.ref.log).values()].map(([last]) => last!);
 }
 
 /**
@@ -83,7 +83,7 @@ export function firstStampFinder(replica: Replica, node: NodeId): (written: Stam
     })
     .sort((a, b) => compareStrings(b.at, a.at));
   const byStamp = new Map(writes.map((write) => [write.at, write]));
-  const byChange = groupBy(writes, ({ change }) => change);
+  const byChange = Map.groupBy(writes, ({ change }) => change);
   const newestBefore = (at: Stamp, fits: (write: BodyWrite) => boolean): BodyWrite | undefined => {
     let next = lowerBound(writes.length, (each) => writes[each]!.at >= at);
     while (next < writes.length && !fits(writes[next]!)) next += 1;

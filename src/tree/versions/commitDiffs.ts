@@ -1,5 +1,4 @@
 /** What commits did to files, as their author saw it. Merged changes of others don't show. */
-import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import { lastKnownPath } from '../paths/lastPath.js';
@@ -52,7 +51,7 @@ export function* changesIn(
   versions: Versions,
   stretches: readonly FileStretch[],
 ): Generator<DiffWithVersions> {
-  const files = [...groupBy(stretches, ({ node }) => node)]
+  const files = [...Map.groupBy(stretches, ({ node }) => node)]
     .filter(([node]) => versions.replica.view.typeOf(node) !== 'folder')
     .map(([node, own]) => {
       const { view } = versions.stateAt(versions.after(own.at(-1)!.last));

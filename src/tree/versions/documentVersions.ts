@@ -2,7 +2,7 @@
  * The text of one document at any frontier. It works backwards from the present, so recent
  * versions are cheap, however old the document is.
  */
-import { groupBy, lowerBound, RecentCache } from '../../core/collections.js';
+import { lowerBound, RecentCache } from '../../core/collections.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { compareTextOpIds, sameHeads, type TextOpId } from '../../crdt/text/op.js';
@@ -76,7 +76,7 @@ export class DocumentVersions {
   ) {
     const { history } = replica;
     this.store = this.newStore();
-    for (const [log, touches] of groupBy(edits, (edit) => edit.log)) {
+    for (const [log, touches] of Map.groupBy(edits, (edit) => edit.log)) {
       const unread = touches.length;
       this.logs.set(history.logOfNumber(log), { touches, unread, bases: new Map() });
     }

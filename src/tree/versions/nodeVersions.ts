@@ -1,5 +1,5 @@
 /** The commits on one worknode, and its record at any moment. */
-import { groupBy, lowerBound } from '../../core/collections.js';
+import { lowerBound } from '../../core/collections.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import { newerPlacement } from '../../crdt/tree.js';
@@ -42,14 +42,14 @@ export class NodeVersions {
     oldMerges: OldMerges | null,
   ) {
     const all = replica.index.opRefs(node);
-    const byKind = groupBy(all, ({ isText }) => isText);
+    const byKind = Map.groupBy(all, ({ isText }) => isText);
     this.present = replica.fold.node(node);
     this.strongRecords = [this.withCreation(EMPTY_NODE)];
     const edits = byKind.get(true) ?? [];
     this.document = new DocumentVersions(replica, node, this.present, edits, oldMerges);
     const others = (byKind.get(false) ?? []).filter(({ isTimes }) => isTimes !== true);
     this.ops = [...liveOpsAmong(replica, others)];
-    const byLog = [...groupBy(all, ({ log }) => log)];
+    const byLog = [...Map.groupBy(all, ({ log }) => log)];
     this.touches = new Map(byLog.map(([log, refs]) => [replica.history.logOfNumber(log), refs]));
     for (const change of this.present.strong === null ? [] : replica.strong.history.changesOf(node))
       if (change.effects.some(isWriteEffect)) this.strongWrites.push(change);
@@ -57,7 +57,7 @@ export class NodeVersions {
 
   /** A commit's live ops on the worknode, other than text ops. */
   otherOpsIn(ref: CommitRef): readonly NodeOp[] {
-    this.opsByCommit ??= groupBy(this.ops, (op) => commitKey(op.ref));
+    this.opsByCommit ??= Map.groupBy(this.ops, (op) => commitKey(op.ref));
     return this.opsByCommit.get(commitKey(ref)) ?? [];
   }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { entrySize, limitSize } from '../../../src/consensus/raft/entries.js';
 import { RaftLog } from '../../../src/consensus/raft/log.js';
 import { MemoryStorage } from './memory.js';

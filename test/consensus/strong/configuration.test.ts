@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NO_BYTES } from '../../../src/consensus/raft/messages.js';
 import { changeConf } from '../../../src/consensus/raft/confChange.js';
 import { LEAVE_JOINT } from '../../../src/consensus/raft/confCodec.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { toHex } from '../../../src/core/bytes.js';
 import { encodeCanonical } from '../../../src/core/encoding/canonical.js';
 import type { FieldPath } from '../../../src/core/model/op.js';

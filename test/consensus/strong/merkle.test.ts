@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concat, fromHex, toHex } from '../../../src/core/bytes.js';
 import { sha256 } from '../../../src/core/model/crypto.js';
 import {

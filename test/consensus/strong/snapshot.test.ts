@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WnError } from '../../../src/core/errors.js';
 import { toHex } from '../../../src/core/bytes.js';
 import type { Action } from '../../../src/consensus/strong/types.js';

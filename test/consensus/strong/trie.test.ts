@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Trie } from '../../../src/consensus/strong/trie.js';
 
 /** Short keys share many prefixes. All have one length, so none is a prefix of another. */

@@ -1,6 +1,6 @@
 /** Converts edited texts to runs and hunks, and measures similarity. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DIFF_EDITS_MAX, DIFF_LINES_MAX } from '../../../src/core/limits.js';
 import { applyRuns } from '../../../src/crdt/text/buffer.js';
 import {

@@ -1,6 +1,6 @@
 /** Boundaries of grapheme clusters, compared with the segmentation of the whole text. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { GRAPHEME_LOOKAROUND_MAX } from '../../../src/core/limits.js';
 import { clusterAround, type Cluster } from '../../../src/crdt/diff/graphemes.js';
 import { FUZZ_RUNS } from '../text/histories.js';

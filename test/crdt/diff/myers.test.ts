@@ -1,6 +1,6 @@
 /** Edit scripts: correct, shortest, and given up beyond the limits. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DIFF_EDITS_MAX } from '../../../src/core/limits.js';
 import { editScript, newDiffBudget, type DiffEdit } from '../../../src/crdt/diff/myers.js';
 import { FUZZ_RUNS } from '../text/histories.js';

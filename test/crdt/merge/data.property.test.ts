@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { getStaticTOMLValue, parseTOML } from 'toml-eslint-parser';
 import { parse as parseYaml, stringify } from 'yaml';
 import type { Clash, TextMergeResult } from '../../../src/crdt/merge/common/merged.js';

@@ -1,5 +1,5 @@
 /** Random structured data, and random edits that are marked with their author. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export type Data = string | readonly Data[] | { readonly [key: string]: Data };
 

@@ -1,6 +1,6 @@
 /** Compares the gap buffer with an array of code points. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WnError } from '../../../src/core/errors.js';
 import { TextBuffer } from '../../../src/crdt/text/buffer.js';
 import { FUZZ_RUNS } from './histories.js';

@@ -1,7 +1,7 @@
 /** For any history and any causal order of arrival, both engines must give the model's text. */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { applyRuns } from '../../../src/crdt/text/buffer.js';
 import type { DiamondTypes } from '../../../src/crdt/text/diamond.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';

@@ -2,7 +2,7 @@
  * Random histories of four devices that edit one document, fork and merge, and random causal orders
  * of arrival. Built from simple steps, so that fast-check can shrink them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { keyOf, NaiveText } from './naive.js';
 import type { TextOpId, TextRun, TextOp } from '../../../src/crdt/text/op.js';
 

@@ -1,6 +1,6 @@
 /** Finds the children of a folder by name, before and after they are written to the index. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   childrenNamed,
   childrenOf,

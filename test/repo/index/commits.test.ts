@@ -1,6 +1,6 @@
 /** Compares commit records in blocks with a plain map. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { commitRecord, commitRecords, putCommitRecord } from '../../../src/repo/index/commits.js';
 import type { CommitRecord } from '../../../src/repo/index/records.js';
 import { Tables } from '../../../src/repo/index/tables.js';

@@ -1,6 +1,6 @@
 /** Compares touches in runs with a plain sorted list. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hlcFromMs } from '../../../src/core/model/hlc.js';
 import { Tables } from '../../../src/repo/index/tables.js';
 import {

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { deflateRawSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { toHex } from '../../../src/core/bytes.js';
 import type { Deflate } from '../../../src/core/ports.js';
 import { nodeDeflate } from '../../../src/node/deflate.js';

@@ -1,6 +1,6 @@
 /** Tests what announcements reveal to members and to others. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   createAnnouncement,
   deriveLanKey,

@@ -39,7 +39,7 @@ describe('one SSH server with only Node.js', function () {
     if (why !== null) skip(this, why);
     folder = scratch();
     home = join(folder, 'server');
-    const links = { 'path/sh': '/bin/sh', '.nvm/versions/node/v22.9.0/bin/node': process.execPath };
+    const links = { 'path/sh': '/bin/sh', '.nvm/versions/node/v26.9.0/bin/node': process.execPath };
     for (const [path, target] of Object.entries(links)) {
       fs.mkdirSync(dirname(join(home, path)), { recursive: true });
       fs.symlinkSync(target, join(home, path));
@@ -81,7 +81,7 @@ describe('one SSH server with only Node.js', function () {
 
   it('syncs with one command there, also after nvm has switched versions', async () => {
     const versions = join(home, '.nvm/versions/node');
-    fs.renameSync(join(versions, 'v22.9.0'), join(versions, 'v24.0.0'));
+    fs.renameSync(join(versions, 'v26.9.0'), join(versions, 'v28.0.0'));
     commands();
     desk.write('a.md', 'one\n');
     await desk.json(['sync', '-m', 'my edits']);

@@ -11,11 +11,11 @@ import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import type { Service } from 'kubernetes-types/core/v1.js';
-import ts from 'typescript';
 import { parse, parseAllDocuments } from 'yaml';
 
 import { ROOT } from '../../support/program.js';
 import { skip } from '../../support/skip.js';
+import { typeErrorsIn } from '../../support/typeErrors.js';
 import { checkLine } from './line.js';
 
 const FOLDER = join(ROOT, 'deploy/k8s');
@@ -64,26 +64,7 @@ function faults(all: readonly Manifest[]): readonly string[] {
     return `export const manifest${index}: ${type} = ${JSON.stringify(manifest)};`;
   });
   const file = join(ROOT, 'test/system/deploy/manifests.ts');
-  const options: ts.CompilerOptions = {
-    strict: true,
-    noEmit: true,
-    skipLibCheck: true,
-    types: [],
-    lib: ['lib.es2022.d.ts'],
-    module: ts.ModuleKind.NodeNext,
-    moduleResolution: ts.ModuleResolutionKind.NodeNext,
-  };
-  const host = ts.createCompilerHost(options);
-  const { getSourceFile, fileExists } = host;
-  host.fileExists = (name) => name === file || fileExists(name);
-  host.getSourceFile = (name, target, ...rest) =>
-    name === file
-      ? ts.createSourceFile(name, lines.join('\n'), target)
-      : getSourceFile.call(host, name, target, ...rest);
-  const program = ts.createProgram([file], options, host);
-  return ts
-    .getPreEmitDiagnostics(program)
-    .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
+  return typeErrorsIn(file, lines.join('\n')).map(({ message }) => message);
 }
 
 describe('deploy/k8s', function () {

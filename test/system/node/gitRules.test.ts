@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { gitIgnoresCase, outerGitIgnoreRules } from '../../../src/node/workDir/gitRules.js';
 import { openWorkDir } from '../../../src/node/workDir/workDir.js';
 import { scan } from '../../../src/tree/scan/scan.js';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { createRequire } from 'node:module';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MDNS_RECORDS_MAX } from '../../../src/core/limits.js';
 import type { ReceivedAnnouncement } from '../../../src/core/ports.js';
 import {

@@ -1,7 +1,7 @@
 /** Front matter written by `wn` means the same to other programs: readers of YAML 1.1 and 1.2. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'yaml';
 import { parseDate } from '../../../src/tree/fields/dates.js';
 import { flowText, formatYamlKey } from '../../../src/tree/fields/yamlText.js';

@@ -58,7 +58,7 @@ export class WineMachine {
     await this.addStandIns();
     const node = join(this.top, 'node');
     const conda = ['create', '-y', '-q', '-p', node, '--platform', 'win-64', '-c', 'conda-forge'];
-    execFileSync('micromamba', [...conda, 'nodejs=22']);
+    execFileSync('micromamba', [...conda, 'nodejs=26']);
     fs.renameSync(node, this.unixPath(NODE_FOLDER));
     const tracked = execFileSync('git', ['ls-files', '-z'], { cwd: ROOT, encoding: 'utf8' });
     for (const path of tracked.split('\0').slice(0, -1))

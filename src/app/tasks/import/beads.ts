@@ -1,5 +1,4 @@
 /** The issues of beads (`bd export`) as tasks, with the rules by which `bd ready` chooses. */
-import { groupBy } from '../../../core/collections.js';
 import { WnError } from '../../../core/errors.js';
 import {
   commentsSection,
@@ -61,7 +60,7 @@ export const BEADS: TaskSource = {
 
   /** An issue that `waits-for` another is blocked by the children of that issue. */
   link(tasks) {
-    const children = groupBy(
+    const children = Map.groupBy(
       tasks.flatMap((task) =>
         namesIn(task, 'parent').map((parent) => ({ parent, name: fileStemOf(task.id) })),
       ),
@@ -106,7 +105,7 @@ function namesIn({ content }: ImportedTask, field: string): readonly string[] {
 
 /** One field for each kind of dependency. `bd list --json` has other keys than `bd export`. */
 function referencesOf(record: JsonObject): readonly (readonly [string, unknown])[] {
-  const byField = groupBy(objectsIn(record['dependencies'], 'dependencies'), (dependency) => {
+  const byField = Map.groupBy(objectsIn(record['dependencies'], 'dependencies'), (dependency) => {
     const kind = textOf(dependency['type'] ?? dependency['dependency_type']) || 'blocks';
     return FIELD_OF_DEPENDENCY.get(kind) ?? `links_${kind.replaceAll('-', '_')}`;
   });

@@ -3,7 +3,7 @@
  * between its old neighbours. That is the wrong place if the other side has moved, sorted or deleted
  * its parent.
  */
-import { groupBy, internKey } from '../../../core/collections.js';
+import { internKey } from '../../../core/collections.js';
 import { Counts } from '../../../core/counts.js';
 import { withFinalNewline } from '../../diff/lines.js';
 import {
@@ -44,7 +44,10 @@ export function hasMisplacedLines(
   );
   const found = linesOf(byLines.text);
   const wanted = linesOf(byBlocks.text).filter(({ text }) => !contested.has(text));
-  const [shown, due] = [groupBy(found, ({ text }) => text), groupBy(wanted, ({ text }) => text)];
+  const [shown, due] = [
+    Map.groupBy(found, ({ text }) => text),
+    Map.groupBy(wanted, ({ text }) => text),
+  ];
   const old = new Set(tree.versions.base.flatMap(({ lines }) => lines));
   const isClean = byBlocks.clashes.length === 0;
   const isHidden = ({ lines }: Block): boolean =>

@@ -3,7 +3,7 @@
  * similar block at another place is another block. Notes repeat lines such as `- done`, so equal
  * words identify a block only among its siblings, unless they occur once in the whole text.
  */
-import { groupBy, internKey } from '../../../core/collections.js';
+import { internKey } from '../../../core/collections.js';
 import { Pairing, type Likeness } from '../common/pairing.js';
 import { isNamedByHead } from '../lines/entries.js';
 import { identifyLines, NO_ANCHOR } from '../outline/identifyLines.js';
@@ -33,7 +33,7 @@ export function matchBlocks(base: Blocks, side: Blocks, syntax: LineSyntax): Pai
   const nameOf = (block: Block): string =>
     block.kind === 'paragraph' ? inEntry(block) : ` ${block.key}`;
   const [inBase, inSide] = [base, side].map((blocks) =>
-    [...groupBy(blocks, keyOf).values()].filter(({ length }) => length === 1).flat(),
+    [...Map.groupBy(blocks, keyOf).values()].filter(({ length }) => length === 1).flat(),
   );
   unique.addUnique(inBase!, inSide!, nameOf);
   const isFree = (block: Block): boolean =>

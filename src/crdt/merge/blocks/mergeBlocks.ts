@@ -2,7 +2,7 @@
  * Merges three trees of blocks into one: decides which blocks stay, under which parent, and in
  * which order. `writeBlocks.ts` merges their texts.
  */
-import { groupBy, internKey } from '../../../core/collections.js';
+import { internKey } from '../../../core/collections.js';
 import {
   isDeletedByOneSide,
   latestVersionOf,
@@ -75,7 +75,7 @@ export function alignBlocks(
     const anchor = block.kind === 'paragraph' ? above.get(block)! : block.parent!;
     return `${internKey(all.get(anchor), numbers)} ${keyOf(block)}`;
   };
-  const twins = groupBy(added.reverse(), placeOf);
+  const twins = Map.groupBy(added.reverse(), placeOf);
   for (const block of addedLater) {
     const twin = twins.get(placeOf(block))?.pop();
     if (twin === undefined) add(undefined, undefined, block);

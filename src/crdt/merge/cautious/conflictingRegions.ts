@@ -3,7 +3,7 @@
  * programs go on reading the file. So a conflict also covers the changes that belong with it, and
  * the file has one side's version of them all.
  */
-import { groupBy, lowerBound } from '../../../core/collections.js';
+import { lowerBound } from '../../../core/collections.js';
 import { enclosingLine } from '../check/checkMerge.js';
 import {
   mapVersions,
@@ -117,7 +117,7 @@ export class ConflictingRegions {
   /** If only one end of a move were a conflict, the file could have the moved line twice, or lack it. */
   private linkMoves(side: MergeSide): void {
     const { base, side: own, removed, added } = this.comparison.changes[side];
-    const targets = groupBy(added, ([at]) => wordingOf(own.lines[at]!));
+    const targets = Map.groupBy(added, ([at]) => wordingOf(own.lines[at]!));
     for (const [at, edit] of removed) {
       const line = base.lines[at]!;
       const target = targets.get(wordingOf(line))?.[0]?.[1];

@@ -1,5 +1,4 @@
 /** Finds the fields that name records, and two records that have got one name. */
-import { groupBy } from '../../../core/collections.js';
 import { IDENTIFIER } from '../common/records.js';
 
 const NAME =
@@ -33,6 +32,6 @@ export function recordsByName<Item>(
   namesOf: (record: Item) => readonly string[],
 ): ReadonlyMap<string, readonly Item[]> {
   const pairs = records.flatMap((record) => namesOf(record).map((name) => ({ name, record })));
-  const groups = groupBy(pairs, ({ name }) => name);
+  const groups = Map.groupBy(pairs, ({ name }) => name);
   return new Map([...groups].map(([name, all]) => [name, all.map(({ record }) => record)]));
 }

@@ -2,7 +2,7 @@
  * The check after every merge. It sees only the three versions and the result, so it holds
  * whichever rules made that result.
  */
-import { groupBy, internKey } from '../../../core/collections.js';
+import { internKey } from '../../../core/collections.js';
 import { Counts } from '../../../core/counts.js';
 import { MERGE_RULES } from '../../../core/model/op.js';
 import { linesOf, withFinalNewline } from '../../diff/lines.js';
@@ -123,7 +123,7 @@ function miscountedLines(
   clashes: readonly Clash[],
 ): MergeFault | null {
   const [one, other] = MERGE_SIDES.map((side) =>
-    groupBy(changes[side].added.keys(), (at) => wordingOf(versions[side].lines[at]!)),
+    Map.groupBy(changes[side].added.keys(), (at) => wordingOf(versions[side].lines[at]!)),
   );
   const linesIn = (texts: readonly string[]): Counts =>
     new Counts().addAll(texts.flatMap((text) => Array.from(linesOf(text), wordingOf)));

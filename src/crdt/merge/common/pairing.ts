@@ -1,5 +1,5 @@
 /** Finds out which rows, columns or blocks of one side are versions of those in the base. */
-import { groupBy, internKey } from '../../../core/collections.js';
+import { internKey } from '../../../core/collections.js';
 import { commonSubsequencePairs, nearbyPairs } from './bestPairs.js';
 
 /** The similarity of an item of the base and one of the side; 0 if they don't match. */
@@ -25,8 +25,8 @@ export class Pairing<Item> {
 
   /** Pairs items whose key occurs once in each list. */
   addUnique(base: readonly Item[], side: readonly Item[], keyOf: (item: Item) => string): void {
-    const candidates = groupBy(side, keyOf);
-    for (const [key, items] of groupBy(base, keyOf)) {
+    const candidates = Map.groupBy(side, keyOf);
+    for (const [key, items] of Map.groupBy(base, keyOf)) {
       const others = candidates.get(key);
       if (items.length === 1 && others?.length === 1) this.add(items[0]!, others[0]!);
     }
@@ -37,7 +37,7 @@ export class Pairing<Item> {
     if (this.isDone(base, side)) return;
     for (const [from, to] of this.inPlace(base, side, keyOf)) this.add(base[from]!, side[to]!);
     const [gone, come] = this.unpaired(base, side);
-    const candidates = groupBy(come.toReversed(), keyOf);
+    const candidates = Map.groupBy(come.toReversed(), keyOf);
     for (const item of gone) {
       const other = candidates.get(keyOf(item))?.pop();
       if (other !== undefined) this.add(item, other);

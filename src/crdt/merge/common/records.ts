@@ -2,7 +2,6 @@
  * Tells an edited row or object from a new one in the place of a deleted one. Both look like a
  * change of some fields, but only the new one differs in a field that identifies it.
  */
-import { groupBy } from '../../../core/collections.js';
 import { MERGE_SIDES, otherSide, type MergeSide, type ThreeWay } from './merged.js';
 
 /** Names of fields that usually identify objects. */
@@ -46,7 +45,7 @@ export function identifyingFields<Item>(
     if (2 * names.length <= base.length) continue;
     const isText = names.some((name) => /\p{L}/u.test(name));
     leading.push(isText ? (title ?? field) : field);
-    const groups = groupBy(base, (record) =>
+    const groups = Map.groupBy(base, (record) =>
       leading.map((each) => each.valueIn(record, 'base')).join('\0'),
     );
     for (const [record, twin] of isText ? groups.values() : []) {

@@ -2,7 +2,7 @@
  * Chooses how the items of a list or map correspond. Most lists are sets, such as tags or records.
  * In arguments, numbers and lines of text, an element means something only at its position.
  */
-import { groupBy, internKey } from '../../../core/collections.js';
+import { internKey } from '../../../core/collections.js';
 import { MERGE_RULES } from '../../../core/model/op.js';
 import { sequenceEdits } from '../../diff/lines.js';
 import {
@@ -236,7 +236,7 @@ function withReplacedItemsSplit(
   base: readonly DataItem[],
 ): MergedItemOrder {
   if (!order.units.some(isEditedByBoth)) return order;
-  const keys = groupBy(base.flatMap(fieldsOf), ({ key = '' }) => key);
+  const keys = Map.groupBy(base.flatMap(fieldsOf), ({ key = '' }) => key);
   const usual = [...keys.keys()].filter((key) => 2 * keys.get(key)!.length > base.length);
   const identifying = identifyingFields(usual.slice(0, FIELDS_MAX).map(fieldNamed), base);
   const split = (unit: AlignedItem): readonly AlignedItem[] => {

@@ -1,5 +1,4 @@
 /** Blocks under the marks 2 and 3: a similar block at another place counts as moved and edited. */
-import { groupBy } from '../../../core/collections.js';
 import {
   atLeast,
   blockLikeness,
@@ -46,7 +45,7 @@ function pairByChildren(pairs: Pairing<Block>, base: Blocks): void {
   for (const block of base.toReversed()) {
     if (pairs.successors.has(block) || !hasChildren(block)) continue;
     const parents = block.children.flatMap((child) => pairs.successors.get(child)?.parent ?? []);
-    for (const [parent, { length }] of groupBy(parents, (parent) => parent)) {
+    for (const [parent, { length }] of Map.groupBy(parents, (parent) => parent)) {
       const isMost =
         2 * length > parents.length &&
         2 * length >= Math.min(block.children.length, parent.children.length);

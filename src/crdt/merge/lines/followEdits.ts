@@ -3,7 +3,6 @@
  * unique, and its parent must survive. Otherwise the edit of a deleted entry could land in a new
  * entry that only looks alike.
  */
-import { groupBy } from '../../../core/collections.js';
 import { MERGE_SIDES, otherSide, type MergeSide, type ThreeWay } from '../common/merged.js';
 import type { LineChanges, LineComparison } from '../outline/comparison.js';
 import { identifyLines } from '../outline/identifyLines.js';
@@ -49,7 +48,7 @@ function movesOf(changes: LineChanges): readonly LineMove[] {
   }
   // The repeated lines of an entry move with their anchor.
   const anchors = new Set(Array.from(moves.keys(), (at) => before.texts[at]));
-  const targets = groupBy([...added.keys()].reverse(), (at) => after.ids[at]);
+  const targets = Map.groupBy([...added.keys()].reverse(), (at) => after.ids[at]);
   for (const from of removed.keys()) {
     if (moves.has(from) || !anchors.has(before.anchors[from])) continue;
     const to = targets.get(before.ids[from])?.pop();

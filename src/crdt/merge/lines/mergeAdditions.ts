@@ -2,7 +2,6 @@
  * Merges what two sides added at one place. Each addition stays in one piece, with the later one
  * first: people chose that order more often in real merges. Only whole entries become one.
  */
-import { groupBy } from '../../../core/collections.js';
 import type { Outline } from '../outline/outline.js';
 import { isBlank, keySetBy, labelsDefinedBy, type LineSyntax } from '../outline/syntax.js';
 import { entriesOf, isNamedByHead, type AddedEntry } from './entries.js';
@@ -105,7 +104,7 @@ function twinsOf(
 ): ReadonlyMap<AddedEntry, AddedEntry> {
   const twins = new Map<AddedEntry, AddedEntry>();
   const [one, other] = [earlier, later].map((all) =>
-    groupBy(all, (entry) => nameOf(entry, all.length, place)),
+    Map.groupBy(all, (entry) => nameOf(entry, all.length, place)),
   );
   for (const [name, entries] of other!) {
     const same = one!.get(name);

@@ -3,7 +3,6 @@
  * place, each side seems to have deleted it and typed a new one. That happens when both split its
  * paragraph, and when they had merged earlier additions in different orders.
  */
-import { groupBy } from '../../../core/collections.js';
 import { linesOf } from '../../diff/lines.js';
 import {
   applyTextReplacements,
@@ -37,7 +36,7 @@ export function withoutRepeats(
 ): TextMergeResult {
   const { text, clashes } = merged;
   const sentences = sentencesOf(text);
-  const byKey = (units: readonly PlacedUnit[]) => groupBy(units, ({ key }) => key);
+  const byKey = (units: readonly PlacedUnit[]) => Map.groupBy(units, ({ key }) => key);
   const copies = byKey(sentences);
   if (copies.size === sentences.length && clashes.length === 0) return merged;
   const versions = Object.values(mapVersions(texts, (each) => byKey(sentencesOf(each))));

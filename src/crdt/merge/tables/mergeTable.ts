@@ -3,7 +3,6 @@
  * an empty cell where they cross. A clash covers a row. It covers the table if one side deleted a
  * column in which the other side wrote something.
  */
-import { groupBy } from '../../../core/collections.js';
 import { withFinalNewline } from '../../diff/lines.js';
 import {
   isDeletedByOneSide,
@@ -146,7 +145,7 @@ function align<Item>(
   }
   const added = items.earlier.filter((item) => !all.has(item));
   for (const earlier of added) add({ base: undefined, earlier, later: undefined });
-  const twins = groupBy(added.reverse(), (item) => keyOfNew(item, 'earlier'));
+  const twins = Map.groupBy(added.reverse(), (item) => keyOfNew(item, 'earlier'));
   twins.delete(null);
   for (const later of items.later.filter((item) => !all.has(item))) {
     add({ base: undefined, earlier: twins.get(keyOfNew(later, 'later'))?.pop(), later });

@@ -3,7 +3,6 @@
  * breaks in cells, and with titles above the headings. Every text is readable: a quote that doesn't
  * enclose a whole cell is an ordinary character.
  */
-import { groupBy } from '../../../core/collections.js';
 import {
   lengthOfRow,
   rowOf,
@@ -118,7 +117,7 @@ function delimiterOf(text: string): string {
 /** The most frequent number of cells in lines that have several, and how many lines have it. */
 function usualWidth(lines: readonly Line[]): { readonly width: number; readonly count: number } {
   let usual = { width: 1, count: 0 };
-  for (const [width, { length: count }] of groupBy(lines, ({ cells }) => cells.length)) {
+  for (const [width, { length: count }] of Map.groupBy(lines, ({ cells }) => cells.length)) {
     if (width > 1 && count > usual.count) usual = { width, count };
   }
   // A few commas in a file with a single column aren't delimiters.

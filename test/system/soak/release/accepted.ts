@@ -11,7 +11,6 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { groupBy } from '../../../../src/core/collections.js';
 import type { Difference } from './differences.js';
 
 const STEP = /^([\w/-]+\.txt): ((?:[\w-]+\$ |@[a-z]).*)$/;
@@ -63,7 +62,7 @@ function without(all: readonly Difference[], known: readonly Difference[]): Diff
 }
 
 function show(all: readonly Difference[]): string {
-  const steps = groupBy(all, ({ scenario, step }) => `${scenario}: ${step}`);
+  const steps = Map.groupBy(all, ({ scenario, step }) => `${scenario}: ${step}`);
   return [...steps]
     .flatMap(([step, own]) => [step, ...new Set(own.map(({ what }) => `  ${what}`))])
     .join('\n');
