@@ -323,7 +323,7 @@ function isBelow(one: readonly string[], top: readonly string[]): boolean {
 describe('caps/attenuate, properties', () => {
   const people = [creator, alice, bob, carol];
 
-  it('a chain verifies iff each link is issued rightly and permits no more than the one above', () => {
+  it('a chain verifies iff each link is issued rightly and permits no more than the one above', async () => {
     const seen = { ok: 0, refused: 0, escapes: 0 };
     const property = fc.property(fc.array(step, { minLength: 1, maxLength: 3 }), (steps) => {
       const caps: SignedCap[] = [ROOT_CAP];
@@ -349,13 +349,13 @@ describe('caps/attenuate, properties', () => {
       if (!expected) assert.notEqual(result, 'ok');
       else if (judgeable) assert.equal(result, 'ok');
     });
-    fc.assert(property, { numRuns: 1_500 });
+    await fc.assert(property, { numRuns: 1_500 });
     assert.ok(seen.ok > 100, `${seen.ok} chains were accepted`);
     assert.ok(seen.refused > 100, `${seen.refused} chains were refused`);
     assert.ok(seen.escapes > 100, `${seen.escapes} links gave more than they had`);
   });
 
-  it('a valid chain with any one value changed, and not signed anew, never verifies', () => {
+  it('a valid chain with any one value changed, and not signed anew, never verifies', async () => {
     const one = forge(ROOT_CAP, creator, alice, { scope: creationChain('a'), nbf: 1, exp: 4 });
     const two = forge(one, alice, bob, {
       scope: creationChain('a/x'),
@@ -389,7 +389,7 @@ describe('caps/attenuate, properties', () => {
       const below = forge(tampered, bob, carol, { ...two.cap, iss: bob.publicKey, prf: id });
       assert.notEqual(judge(one, two, tampered, below), 'ok');
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
     assert.ok(changed > 250, `${changed} changes`);
   });
 });

@@ -73,7 +73,7 @@ describe('caps/verdict, properties', () => {
     fc.subarray([...ALL], { minLength: 1 }),
   );
 
-  it('a commit counts iff every op has every right it needs within the folder', () => {
+  it('a commit counts iff every op has every right it needs within the folder', async () => {
     const seen = { ok: 0, denied: 0 };
     const property = fc.property(
       fc.array(anyOp, { minLength: 1, maxLength: 3 }),
@@ -99,12 +99,12 @@ describe('caps/verdict, properties', () => {
         assert.equal(ok, expected);
       },
     );
-    fc.assert(property, { numRuns: 1_000 });
+    await fc.assert(property, { numRuns: 1_000 });
     assert.ok(seen.ok > 50, `${seen.ok} commits counted`);
     assert.ok(seen.denied > 50, `${seen.denied} commits were denied`);
   });
 
-  it('what is known more never turns a verdict round, but settles what was held', () => {
+  it('what is known more never turns a verdict round, but settles what was held', async () => {
     const chain = [forge(ROOT_CAP, creator, alice, { scope: creationChain('a') })];
     chain.push(forge(chain[0] ?? ROOT_CAP, alice, bob, { scope: creationChain('a') }));
     const [cap] = chain.slice(1);
@@ -125,11 +125,11 @@ describe('caps/verdict, properties', () => {
         assert.deepEqual(early.ok, late.ok);
       }
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
     assert.ok(seen.settled > 20 && seen.same > 20, JSON.stringify(seen));
   });
 
-  it('terms that were never signed anew grant nothing to their thief', () => {
+  it('terms that were never signed anew grant nothing to their thief', async () => {
     const granted = forge(ROOT_CAP, creator, alice, { scope: creationChain('a') });
     const property = fc.property(anyPath, fc.integer({ min: 1, max: 1023 }), (top, act) => {
       const cap: Cap = { ...granted.cap, aud: mallory.publicKey, scope: creationChain(top), act };
@@ -137,6 +137,6 @@ describe('caps/verdict, properties', () => {
       const commit = commitOf(mallory, stolen, [ops.grant(stolen), ops.text(top)]);
       assert.equal(outcome(authorizeCommit(commit, authorityOf([granted]))), 'bad_signature');
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 });

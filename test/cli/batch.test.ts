@@ -146,7 +146,7 @@ describe('batch lines', () => {
     const whole = await answers(input);
     const cuts = fc.uniqueArray(fc.integer({ min: 1, max: input.length - 1 }));
     await fc.assert(
-      fc.asyncProperty(cuts, async (places) => {
+      fc.property(cuts, async (places) => {
         const edges = [0, ...places.sort((a, b) => a - b), input.length];
         const parts = edges.slice(1).map((end, index) => input.subarray(edges[index], end));
         assert.deepEqual(await answers(...parts), whole);

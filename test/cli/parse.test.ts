@@ -46,7 +46,7 @@ describe('parsing a line', () => {
       ...['--level', 'high', '--colour', '--no-colour', '--no-color', '-c', '-5', '--none', '-z'],
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(word, { maxLength: 6 }), async (argv) => {
+      fc.property(fc.array(word, { maxLength: 6 }), async (argv) => {
         const ours = await outcome(() => parsing(command, argv));
         const theirs = await outcome(async () => {
           const parsed = await oclifParse([...argv], { args, flags, strict: true });

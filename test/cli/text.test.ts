@@ -27,10 +27,10 @@ describe('escaping for the terminal', () => {
     assert.equal(escapeTerminal('\ud800'), '\\ud800');
   });
 
-  it('lets nothing through that acts on a terminal', () => {
+  it('lets nothing through that acts on a terminal', async () => {
     // eslint-disable-next-line no-control-regex -- the very characters
     const acting = /[\u0000-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069\u2028\u2029]/;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         assert.doesNotMatch(escapeTerminal(text), acting);
         assert.doesNotMatch(escapeTerminalMultiline(text).replace(/[\n\t]/g, ''), acting);
@@ -71,8 +71,8 @@ describe('text output', () => {
 });
 
 describe('JSON', () => {
-  it('of values that JSON has is what JSON.stringify gives', () => {
-    fc.assert(
+  it('of values that JSON has is what JSON.stringify gives', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         assert.equal(encodeJson(value), JSON.stringify(value));
       }),
@@ -133,9 +133,9 @@ describe('shell words', () => {
     }
   });
 
-  it('come back from any quoting', () => {
+  it('come back from any quoting', async () => {
     const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.string()), (words) => {
         assert.deepEqual(splitWords(words.map(quoted).join(' ')), words);
       }),

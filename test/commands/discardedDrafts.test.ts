@@ -204,7 +204,10 @@ describe('a discarded draft', () => {
       `restore . --at ${old} --exact`,
     );
     const start = (await desk.ok('log', 'd/later.md')).items[0].commit;
-    const rounds = fc.sample(fc.tuple(fc.array(change, { minLength: 2, maxLength: 5 }), line), 25);
+    const rounds = await fc.sample(
+      fc.tuple(fc.array(change, { minLength: 2, maxLength: 5 }), line),
+      25,
+    );
     for (const [round, [changes, words]] of rounds.entries()) {
       const what = JSON.stringify([changes, words]);
       for (const [kind, from, to] of changes) {

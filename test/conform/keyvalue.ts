@@ -170,12 +170,12 @@ export function describeKeyValue(name: string, make: () => Promise<KeyValueFixtu
       assert.deepEqual(show(map.range(ALL)), ['a=old', 'b=works again']);
     });
 
-    it('behaves like a sorted list of pairs', () => {
+    it('behaves like a sorted list of pairs', async () => {
       const key = fc.uint8Array({ minLength: 1, maxLength: 3, max: 3 });
       const bound = fc.uint8Array({ maxLength: 3, max: 3 });
       const change = fc.tuple(key, fc.option(fc.uint8Array({ maxLength: 4 })));
       const writes = fc.array(fc.array(change, { maxLength: 20 }), { maxLength: 4 });
-      fc.assert(
+      await fc.assert(
         fc.property(
           writes,
           bound,

@@ -255,7 +255,7 @@ export function describeStorage(name: string, make: MakeStorage): void {
 
     it('behaves like a map of byte strings', async () => {
       await fc.assert(
-        fc.asyncProperty(fc.array(operation, { maxLength: 25 }), async (operations) => {
+        fc.property(fc.array(operation, { maxLength: 25 }), async (operations) => {
           for (const path of await storage.list('')) await storage.remove(path);
           const model = new Map<Path, string>();
           for (const run of operations) await run(storage, model);

@@ -495,9 +495,9 @@ export function describeWorkDir(name: string, make: () => WorkDirFixture, isReal
       assert.deepEqual(names(''), ['file good']);
     });
 
-    it('behaves like a map of paths to contents', function () {
+    it('behaves like a map of paths to contents', async function () {
       diskNeeds(this, 'symlinks');
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(operation, { maxLength: 20 }), (operations) => {
           clear(workdir, '');
           const model = new Map<Path, string>();

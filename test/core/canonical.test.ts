@@ -41,8 +41,8 @@ function same(value: Canonical): void {
 }
 
 describe('core/canonical, encoding', () => {
-  it('gives the bytes that cborg gives', () => {
-    fc.assert(fc.property(VALUE, same), { numRuns: 500 });
+  it('gives the bytes that cborg gives', async () => {
+    await fc.assert(fc.property(VALUE, same), { numRuns: 500 });
   });
 
   it('gives the bytes of wn 0.4.0 for each 16-bit float, and for the numbers beside it', () => {

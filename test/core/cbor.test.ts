@@ -56,7 +56,7 @@ const value = fc.letrec<{ value: Canonical }>((tie) => ({
 })).value;
 
 describe('canonical CBOR, reading', () => {
-  it('finds each item of an inner list without decoding any', () => {
+  it('finds each item of an inner list without decoding any', async () => {
     const finds = (before: Canonical[], items: Canonical[]): void => {
       const bytes = encodeCanonical([...before, items]);
       const offsets = [...offsetsOfInnerItems(bytes, before.length)];
@@ -67,11 +67,13 @@ describe('canonical CBOR, reading', () => {
       );
       assert.throws(() => offsetsOfInnerItems(bytes.subarray(0, -1), before.length), WnError);
     };
-    fc.assert(fc.property(fc.array(value), fc.array(value, { maxLength: 30 }), finds), { seed: 1 });
+    await fc.assert(fc.property(fc.array(value), fc.array(value, { maxLength: 30 }), finds), {
+      seed: 1,
+    });
   });
 
-  it('gives back every value that was encoded', () => {
-    fc.assert(
+  it('gives back every value that was encoded', async () => {
+    await fc.assert(
       fc.property(value, (before) => {
         const bytes = encodeCanonical(before);
         assert.equal(toHex(encodeCanonical(decodeCanonical(bytes))), toHex(bytes));
@@ -81,9 +83,9 @@ describe('canonical CBOR, reading', () => {
     );
   });
 
-  it('refuses of changed bytes exactly what has another form', () => {
+  it('refuses of changed bytes exactly what has another form', async () => {
     let [accepted, refused] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(value, fc.nat(), fc.nat(255), fc.boolean(), (before, place, byte, cut) => {
         const bytes = Buffer.from(encodeCanonical(before));
         const at = place % bytes.byteLength;

@@ -30,7 +30,7 @@ describe('core/chunker', () => {
     assert.deepEqual(ends(noise(1 << 20)), VECTOR);
   });
 
-  it('covers all bytes in order, each chunk within its bounds', () => {
+  it('covers all bytes in order, each chunk within its bounds', async () => {
     const size = fc.oneof(
       fc.constantFrom(
         0,
@@ -42,7 +42,7 @@ describe('core/chunker', () => {
       ),
       fc.nat({ max: 1 << 20 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(size, fc.integer(), (bytes, seed) => {
         let at = 0;
         for (const [start, end] of chunkBoundaries(noise(bytes, seed))) {

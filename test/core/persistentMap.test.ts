@@ -3,9 +3,9 @@ import * as fc from 'fast-check';
 import { withEntry } from '../../src/core/persistentMap.js';
 
 describe('maps that are followed by others', () => {
-  it('hold what a map does that is changed, and stay as they were', () => {
+  it('hold what a map does that is changed, and stay as they were', async () => {
     const writes = fc.array(fc.tuple(fc.nat(120), fc.nat()), { minLength: 100, maxLength: 400 });
-    fc.assert(
+    await fc.assert(
       fc.property(writes, fc.nat(99), (all, forkedAt) => {
         const changed = new Map<number, number>();
         let map: ReadonlyMap<number, number> = new Map();

@@ -78,7 +78,7 @@ describe('trying again', () => {
 
   it('waits between half and all of a time that doubles up to a bound', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer(), async (seed) => {
+      fc.property(fc.integer(), async (seed) => {
         const waits = gaps(await tried([away], 3_600_000, { seed }));
         waits.forEach((waitMs, i) => {
           const fullMs = Math.min(30_000, 500 * 2 ** i);

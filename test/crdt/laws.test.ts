@@ -32,9 +32,9 @@ for (const type of FIELD_TYPES) {
     const outcome = (state: unknown): readonly string[] =>
       spellOutcome({ value: type.value(state), losers: type.losers(state) });
 
-    it('concurrent ops commute', () => {
+    it('concurrent ops commute', async () => {
       let pairs = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(steps, (script) => {
           const ops = play(subject, script);
           for (const [a, b] of pairsOf(ops)) {
@@ -50,9 +50,9 @@ for (const type of FIELD_TYPES) {
       assert(pairs > RUNS * 10, `only ${pairs} concurrent pairs`);
     });
 
-    it('every causal order converges', () => {
+    it('every causal order converges', async () => {
       let reordered = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(steps, weights, (script, chosen) => {
           const ops = play(subject, script);
           const order = causalOrder(ops, chosen);
@@ -64,10 +64,10 @@ for (const type of FIELD_TYPES) {
       assert(reordered > RUNS / 2, `only ${reordered} orders differed`);
     });
 
-    it('the live ops alone decide, as the model of causality says', () => {
+    it('the live ops alone decide, as the model of causality says', async () => {
       const met = { concurrency: 0, 'dead ops': 0, 'another outcome without them': 0 };
       let contested = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(steps, weights, flags, (script, chosen, dead) => {
           const all = play(subject, script);
           const live = all.filter((op) => dead[op.index] !== true);
@@ -89,14 +89,14 @@ for (const type of FIELD_TYPES) {
       assert(!subject.contested || contested > RUNS / 4, `only ${contested} with losers`);
     });
 
-    it('any order at all converges, whatever stamps a hostile author names', () => {
+    it('any order at all converges, whatever stamps a hostile author names', async () => {
       let twins = 0;
       const anyOp = fc.record({ at: anyStamp, arg: subject.anyArg });
       const anyOps = fc.array(anyOp, { maxLength: 10 });
       const shuffled = anyOps.chain((ops) =>
         fc.tuple(fc.constant(ops), fc.shuffledSubarray(ops, { minLength: ops.length })),
       );
-      fc.assert(
+      await fc.assert(
         fc.property(shuffled, ([ops, other]) => {
           if (new Set(ops.map((op) => op.at)).size < ops.length) twins++;
           assert.equal(encoded(fold(type, other)), encoded(fold(type, ops)));
@@ -107,9 +107,9 @@ for (const type of FIELD_TYPES) {
     });
 
     if (subject.idempotent) {
-      it('duplicates change nothing, however late', () => {
+      it('duplicates change nothing, however late', async () => {
         let duplicates = 0;
-        fc.assert(
+        await fc.assert(
           fc.property(steps, weights, flags, (script, chosen, again) => {
             const order = causalOrder(play(subject, script), chosen);
             const once = encoded(fold(type, order));
@@ -125,8 +125,8 @@ for (const type of FIELD_TYPES) {
       });
     }
 
-    it('an argument and a state survive their encoding', () => {
-      fc.assert(
+    it('an argument and a state survive their encoding', async () => {
+      await fc.assert(
         fc.property(steps, (script) => {
           const ops = play(subject, script);
           for (const { arg, log: own, after } of ops) {
@@ -143,8 +143,8 @@ for (const type of FIELD_TYPES) {
       );
     });
 
-    it('the newest op is the newest that was applied', () => {
-      fc.assert(
+    it('the newest op is the newest that was applied', async () => {
+      await fc.assert(
         fc.property(steps, (script) => {
           const ops = play(subject, script);
           const newest =

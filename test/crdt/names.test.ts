@@ -180,9 +180,9 @@ describe('names of siblings', () => {
         fc.tuple(fc.constant(set), fc.shuffledSubarray(set, { minLength: set.length })),
       );
 
-    it('each shows once, under a name of its own, whatever the order', () => {
+    it('each shows once, under a name of its own, whatever the order', async () => {
       const met = { united: 0, suffixed: 0, longer: 0 };
-      fc.assert(
+      await fc.assert(
         fc.property(siblingSets, ([siblings, shuffled]) => {
           const units = namesOf(siblings);
           assert.deepEqual(namesOf(shuffled), units);
@@ -204,8 +204,8 @@ describe('names of siblings', () => {
       for (const [what, count] of Object.entries(met)) assert(count > 50, `only ${count} ${what}`);
     });
 
-    it('every real name is kept by the one with the first right to it', () => {
-      fc.assert(
+    it('every real name is kept by the one with the first right to it', async () => {
+      await fc.assert(
         fc.property(siblingSets, ([siblings]) => {
           const units = namesOf(siblings);
           for (const name of new Set(siblings.map((each) => each.name))) {

@@ -198,10 +198,10 @@ describe('registry', () => {
     assert.deepEqual([field?.value, field?.at, field?.losers], [undefined, at(2), []]);
   });
 
-  it('keeps the fields of a worknode in the index, whatever they went through', () => {
+  it('keeps the fields of a worknode in the index, whatever they went through', async () => {
     let conflicts = 0;
     const paths: readonly FieldPath[] = [[0], ['a'], ['a', 'b']];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(steps, { minLength: 3, maxLength: 3 }), (scripts) => {
         let fields = emptyFields();
         FIELD_TYPES.forEach((type, index) => {

@@ -64,9 +64,9 @@ class Replica {
 }
 
 describe('tree', () => {
-  it('agrees with the paper on every tree, after every arrival', () => {
+  it('agrees with the paper on every tree, after every arrival', async () => {
     const met = { skipped: 0, late: 0, changedOthers: 0, fileMoves: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(treeSteps, weights, (script, order) => {
         const replica = new Replica();
         const model = new TreeModel();
@@ -92,9 +92,9 @@ describe('tree', () => {
     for (const [what, count] of Object.entries(met)) assert(count > 50, `only ${count} ${what}`);
   });
 
-  it('is a function of the live moves, however verdicts came and went', () => {
+  it('is a function of the live moves, however verdicts came and went', async () => {
     const met = { killed: 0, revived: 0, skippedThenDone: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(treeSteps, fc.array(fc.nat(999), { maxLength: 12 }), (script, toggles) => {
         const ops = playTree(script);
         const created = new Map(ops.filter((op) => op.create).map((op) => [op.node, op]));
@@ -133,7 +133,7 @@ describe('tree', () => {
     for (const [what, count] of Object.entries(met)) assert(count > 30, `only ${count} ${what}`);
   });
 
-  it('converges and keeps every folder under the root, whatever stamps and parents are signed', () => {
+  it('converges and keeps every folder under the root, whatever stamps and parents are signed', async () => {
     const met = { skipped: 0, twins: 0 };
     const folderCount = 6;
     const created = new Map<NodeId, Placement>();
@@ -157,7 +157,7 @@ describe('tree', () => {
       .chain((moves) =>
         fc.tuple(fc.constant(moves), fc.shuffledSubarray(moves, { minLength: moves.length })),
       );
-    fc.assert(
+    await fc.assert(
       fc.property(anyMoves, fc.nat(12), ([moves, shuffled], cut) => {
         const createdUnder = (id: NodeId): Placement | null => created.get(id) ?? null;
         const one = new FolderMoves(createdUnder);

@@ -75,7 +75,7 @@ describe('a replay', function () {
   it('from any part of the record asks for the same steps', async () => {
     const picks = fc.array(fc.nat(30), { minLength: 5, maxLength: 20 });
     await fc.assert(
-      fc.asyncProperty(statement, picks, fc.nat(), async (body, order, at) => {
+      fc.property(statement, picks, fc.nat(), async (body, order, at) => {
         const source = `${setup} ${body}; return seen`;
         const looks = await live(engine, source, order);
         for (const { records, open, turn } of [looks[at % looks.length]!, looks.at(-1)!]) {

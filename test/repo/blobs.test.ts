@@ -66,10 +66,10 @@ describe('repo/blobs', () => {
 
   it('are the same for any size, pieces and repeats, also if the size was wrong', async () => {
     for (let seed = SEED; seed < SEED + rounds(60, 12); seed++) {
-      const [length, step, zeros, size] = fc.sample(
+      const [[length, step, zeros, size]] = await fc.sample(
         fc.noBias(fc.tuple(...Array.from({ length: 4 }, () => fc.integer({ min: 1, max: 1e6 })))),
         { seed, numRuns: 1 },
-      )[0]!;
+      );
       const part = noise(length, seed);
       const content = Buffer.concat([part, Buffer.alloc(zeros), part]);
       const claimed = seed % 3 === 0 ? 3 * size : content.length;

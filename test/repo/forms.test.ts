@@ -35,9 +35,9 @@ function withChecksum(form: Buffer): Buffer {
 }
 
 describe('a form of a chunk', () => {
-  it('gives back any mix of old and new bytes', () => {
+  it('gives back any mix of old and new bytes', async () => {
     let deltas = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { minLength: 1, maxLength: 12 }), (pieces) => {
         const target = Buffer.concat(pieces);
         const whole = forms.whole(chunkOf(target));
@@ -72,7 +72,7 @@ describe('a form of a chunk', () => {
     }
   });
 
-  it('makes its stated size or nothing, whatever bytes a peer has put under a true checksum', () => {
+  it('makes its stated size or nothing, whatever bytes a peer has put under a true checksum', async () => {
     const data = new Export(1, 60_000);
     const [few, many] = [data.change(0.002), data.change(0.1)];
     const samples = [
@@ -83,7 +83,7 @@ describe('a form of a chunk', () => {
     ];
     const edits = fc.array(fc.tuple(fc.oneof(fc.nat(60), fc.nat()), fc.nat(255)), { maxLength: 4 });
     const outcomes = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(2), edits, fc.option(fc.nat(80)), (sample, changes, cut) => {
         const bytes = Buffer.from(samples[sample]!.subarray(0, cut ?? Infinity));
         for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
@@ -104,9 +104,9 @@ describe('a form of a chunk', () => {
     assert.equal(outcomes.size, 3);
   });
 
-  it('leaves no byte of its target unwritten, whatever the steps are', () => {
+  it('leaves no byte of its target unwritten, whatever the steps are', async () => {
     const steps = fc.array(fc.oneof(fc.nat(3), fc.constantFrom(16, 20, 64), fc.nat(255)));
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.nat(100), (numbers, size) => {
         const [first, second] = [Buffer.alloc(size, 1), Buffer.alloc(size, 2)];
         const delta = Uint8Array.from(numbers);

@@ -20,8 +20,8 @@ function tablesOf(nodes: readonly string[]): Tables {
 describe('repo/prefix', () => {
   varyThresholds();
 
-  it('finds what one id begins with, however much of it is given', () => {
-    fc.assert(
+  it('finds what one id begins with, however much of it is given', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(NODE, { minLength: 1, maxLength: 8 }),
         fc.nat(),

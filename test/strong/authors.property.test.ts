@@ -64,7 +64,7 @@ describe('the authors in the list of conflicts', () => {
       maxLength: 3,
       selector: ([at]) => at,
     });
-    const property = fc.asyncProperty(edits, edits, edits, (ofAnn, ofBen, ofCy) =>
+    const property = fc.property(edits, edits, edits, (ofAnn, ofBen, ofCy) =>
       withFourPeople(textOf(START), async (ann, ben, cy) => {
         const all = [
           [ben, ofBen],

@@ -302,9 +302,9 @@ function raw(type: keyof typeof NUMBER, ...fields: readonly Canonical[]): Uint8A
 }
 
 describe('sync frames', () => {
-  it('decode what was encoded, for every type', () => {
+  it('decode what was encoded, for every type', async () => {
     const seen = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(message, (given) => {
         seen.add(given.type);
         const decoded = decodeMessage(encodeMessage(given));
@@ -319,8 +319,8 @@ describe('sync frames', () => {
     refused(raw('about', '1.0\u001b[2J', 0, false), /version/);
   });
 
-  it('are refused when cut at any byte', () => {
-    for (const given of fc.sample(message, { numRuns: 24, seed: 7 })) {
+  it('are refused when cut at any byte', async () => {
+    for (const given of await fc.sample(message, { numRuns: 24, seed: 7 })) {
       const bytes = encodeMessage(given);
       for (let length = 0; length < bytes.byteLength; length++) {
         refused(bytes.subarray(0, length), /./);

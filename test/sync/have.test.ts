@@ -47,16 +47,16 @@ const same = (a: ReturnType<typeof vectorOf>, b: ReturnType<typeof vectorOf>): b
   equalBytes(vectorHash(a), vectorHash(b));
 
 describe('vectors', () => {
-  it('a basis and the difference give the vector back', () => {
-    fc.assert(
+  it('a basis and the difference give the vector back', async () => {
+    await fc.assert(
       fc.property(vector, vector, (v, basis) => {
         assert.deepEqual(applyDifference(basis, vectorDifference(v, basis)), v);
       }),
     );
   });
 
-  it('the difference from itself is empty, from nothing the whole', () => {
-    fc.assert(
+  it('the difference from itself is empty, from nothing the whole', async () => {
+    await fc.assert(
       fc.property(vector, (v) => {
         assert.equal(vectorDifference(v, v).size, 0);
         assert.deepEqual(vectorDifference(v, EMPTY_VECTOR), v);
@@ -64,8 +64,8 @@ describe('vectors', () => {
     );
   });
 
-  it('the hash is equal for equal vectors, whatever the order they were told in, and else differs', () => {
-    fc.assert(
+  it('the hash is equal for equal vectors, whatever the order they were told in, and else differs', async () => {
+    await fc.assert(
       fc.property(vector, vector, (a, b) => {
         const shuffled = vectorOf([...vectorEntries(a)].reverse());
         assert.ok(same(a, shuffled));
@@ -91,8 +91,8 @@ describe('vectors', () => {
     }
   });
 
-  it('sharing with another vector changes nothing, and leaves only the difference unshared', () => {
-    fc.assert(
+  it('sharing with another vector changes nothing, and leaves only the difference unshared', async () => {
+    await fc.assert(
       fc.property(vector, vector, (v, other) => {
         const shared = sharingWith(v, other);
         assert.deepEqual(shared, v);
@@ -101,9 +101,9 @@ describe('vectors', () => {
     );
   });
 
-  it('the merge is the same on both sides, and covers what each held where no log is forked', () => {
+  it('the merge is the same on both sides, and covers what each held where no log is forked', async () => {
     let covered = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(single, single, (a, b) => {
         const both = mergeVectors(a, b);
         assert.deepEqual(both, mergeVectors(b, a));
@@ -133,8 +133,8 @@ describe('vectors', () => {
     assert.deepEqual(mergeVectors(forked, EMPTY_VECTOR), forked);
   });
 
-  it('covers: reflexive, and broken by one newer head', () => {
-    fc.assert(
+  it('covers: reflexive, and broken by one newer head', async () => {
+    await fc.assert(
       fc.property(single, (v) => {
         assert.ok(vectorCovers(v, v) && vectorCovers(v, EMPTY_VECTOR));
         const [first] = vectorEntries(v);

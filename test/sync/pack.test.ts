@@ -41,10 +41,10 @@ describe('packing runs', () => {
     return runs;
   };
 
-  it('keeps every payload, in order, in frames within their bound', () => {
+  it('keeps every payload, in order, in frames within their bound', async () => {
     const size = fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: 400_000 }));
     const sizes = fc.array(fc.array(size, { minLength: 1, maxLength: 4 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (shape) => {
         const runs = shape.map((each, at) =>
           aRun(

@@ -153,9 +153,9 @@ describe('tree/values: what a value is', () => {
     assert.equal(parseValue('three', 'number'), 'three');
   });
 
-  it('is what the front matter of a file would say', () => {
+  it('is what the front matter of a file would say', async () => {
     const word = fc.string({ unit: fc.constantFrom(...'a1.-+xe0_tru ynulo~'), minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(word, (text) => {
         fc.pre(text.trim() === text);
         const value = parseValue(text);
@@ -244,7 +244,7 @@ describe('tree/assignments: many in a row', () => {
   const applied = (words: readonly string[], before: ReadonlyMap<string, FieldOrUnset>) =>
     applyAssignments(words.map(parseAssignment), before, SCHEMA, 'tasks/a.md', null).set;
 
-  it('give the same fields as one after the other', () => {
+  it('give the same fields as one after the other', async () => {
     const element = fc.constantFrom('a', '1', '"1"', 'null', '[a]', '{k: 1, l: 2}', '{l: 2, k: 1}');
     const sign = fc.constantFrom('+=', '+=', '-=');
     const word = fc.oneof(
@@ -258,7 +258,7 @@ describe('tree/assignments: many in a row', () => {
       );
       assert.deepEqual(applied(words, new Map()), stepwise);
     };
-    fc.assert(fc.property(fc.array(word), check), { seed: 1 });
+    await fc.assert(fc.property(fc.array(word), check), { seed: 1 });
   });
 
   it('keep each element once, in the order of their last mention', () => {

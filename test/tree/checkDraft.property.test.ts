@@ -38,7 +38,7 @@ const edits = fc.oneof(
 describe('the check of a draft', () => {
   it('finds no mismatch in edits of front matter, and the file stays as it was saved', () =>
     fc.assert(
-      fc.asyncProperty(documents, fc.array(edits, { maxLength: 8 }), async (first, later) => {
+      fc.property(documents, fc.array(edits, { maxLength: 8 }), async (first, later) => {
         const world = await World.begin(1, 1);
         const { replica, dir, files, signer } = world.device(0);
         const work = new WorkCopy(replica, dir, async () => signer, 0, {

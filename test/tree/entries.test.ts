@@ -78,8 +78,8 @@ function entryAt(path: string): TreeEntry {
 describe('tree/entries', () => {
   varyThresholds();
 
-  it('tells the same of packed entries as of plain ones', () => {
-    fc.assert(
+  it('tells the same of packed entries as of plain ones', async () => {
+    await fc.assert(
       fc.property(ENTRIES, (entries) => {
         const { packed, plain } = both(entries);
         assert.equal(packed.size, plain.size);
@@ -90,8 +90,8 @@ describe('tree/entries', () => {
     );
   });
 
-  it('finds the path of each worknode, also among ids that begin alike, and of no other', () => {
-    fc.assert(
+  it('finds the path of each worknode, also among ids that begin alike, and of no other', async () => {
+    await fc.assert(
       fc.property(PATHS, PATHS, (paths, others) => {
         const withId = (path: string): TreeEntry => {
           const { node } = entryAt(path);
@@ -115,8 +115,8 @@ describe('tree/entries', () => {
     assert.throws(() => read([mention]).pathOfNode(''), /empty id/);
   });
 
-  it('finds each path, alone or by the name in its folder, and no other', () => {
-    fc.assert(
+  it('finds each path, alone or by the name in its folder, and no other', async () => {
+    await fc.assert(
       fc.property(PATHS, PATHS, (paths, others) => {
         const { packed } = both(paths.map(entryAt));
         for (const path of [...paths, ...others, ...paths]) {
@@ -129,8 +129,8 @@ describe('tree/entries', () => {
     );
   });
 
-  it('numbers the entries of a snapshot in tree order, in whichever they stand', () => {
-    fc.assert(
+  it('numbers the entries of a snapshot in tree order, in whichever they stand', async () => {
+    await fc.assert(
       fc.property(PATHS, (paths) => {
         const { packed } = both(paths.map(entryAt));
         const inOrder = [...packed.keys()];
@@ -146,9 +146,9 @@ describe('tree/entries', () => {
     );
   });
 
-  it('is a map, whatever is put and removed over a snapshot, and packs what it holds', () => {
+  it('is a map, whatever is put and removed over a snapshot, and packs what it holds', async () => {
     const CHANGE = fc.tuple(PATH, fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(PATHS, fc.array(CHANGE, { maxLength: 40 }), (paths, changes) => {
         const { packed } = both(paths.map(entryAt));
         const model = new Map(paths.map((path) => [path, entryAt(path)]));
@@ -182,8 +182,8 @@ describe('tree/entries', () => {
     );
   });
 
-  it('shares what it holds as it is, by number', () => {
-    fc.assert(
+  it('shares what it holds as it is, by number', async () => {
+    await fc.assert(
       fc.property(PATHS, (paths) => {
         const { packed } = both(paths.map(entryAt));
         const { bytes, offsets } = packed.shared();
@@ -194,8 +194,8 @@ describe('tree/entries', () => {
     );
   });
 
-  it('holds a file for untouched only if all of its stamp is as it was', () => {
-    fc.assert(
+  it('holds a file for untouched only if all of its stamp is as it was', async () => {
+    await fc.assert(
       fc.property(ENTRY, number, (entry, other) => {
         const { stamp, type, path } = entry;
         const now = {
@@ -223,8 +223,8 @@ describe('tree/entries', () => {
     );
   });
 
-  it('takes no entries that are cut short, too few, too many, or twice of one path', () => {
-    fc.assert(
+  it('takes no entries that are cut short, too few, too many, or twice of one path', async () => {
+    await fc.assert(
       fc.property(ENTRY, fc.nat(), (entry, cut) => {
         const whole = packEntry(entry);
         const twice = Buffer.concat([whole, whole]);
@@ -240,8 +240,8 @@ describe('tree/entries', () => {
     );
   });
 
-  it('forgets what was marked as invalid with the entry', () => {
-    fc.assert(
+  it('forgets what was marked as invalid with the entry', async () => {
+    await fc.assert(
       fc.property(ENTRY, (entry) => {
         for (const entries of Object.values(both([{ ...entry, invalid: true }]))) {
           entries.set(entry.path, { ...entry, invalid: false });

@@ -14,8 +14,8 @@ import {
 import { values } from './gen.js';
 
 describe('tree/field', () => {
-  it('orders all values totally', () => {
-    fc.assert(
+  it('orders all values totally', async () => {
+    await fc.assert(
       fc.property(values, values, values, (a, b, c) => {
         assert.equal(compareValues(a, a), 0);
         assert.equal(Math.sign(compareValues(a, b)), 0 - Math.sign(compareValues(b, a)));

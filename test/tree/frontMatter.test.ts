@@ -198,8 +198,8 @@ describe('tree/frontmatter: what it holds', () => {
     );
   });
 
-  it('reads each value out of its own range again', () => {
-    fc.assert(
+  it('reads each value out of its own range again', async () => {
+    await fc.assert(
       fc.property(documents, (text) => {
         const matter = parseFrontMatter(text);
         fc.pre(matter.ok);
@@ -240,9 +240,9 @@ describe('tree/frontmatter: the plain spelling, read without the library', () =>
     text,
   );
 
-  it('is what the library reads', () => {
+  it('is what the library reads', async () => {
     let simple = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line, { maxLength: 2 }), (lines) => {
         const content = lines.map((item) => `${item}\n`).join('');
         const text = `---\n${content}---\n`;
@@ -305,7 +305,7 @@ describe('tree/frontmatter: hostile input', () => {
     });
   }
 
-  it('never throws', () => {
+  it('never throws', async () => {
     const piece = fc.constantFrom(
       '---\n',
       'a: ',
@@ -319,7 +319,7 @@ describe('tree/frontmatter: hostile input', () => {
       '\r\n',
       ' ',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(piece, fc.string({ unit: 'binary' })), { maxLength: 30 }),
         (all) => {

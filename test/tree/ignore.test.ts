@@ -174,7 +174,7 @@ describe('tree/ignore', () => {
     });
   }
 
-  it('takes any text for an ignore file', () => {
+  it('takes any text for an ignore file', async () => {
     const piece = fc.constantFrom(
       '*',
       '**',
@@ -198,7 +198,7 @@ describe('tree/ignore', () => {
       minLength: 1,
       maxLength: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(text, path, fc.boolean(), (rules, parts, isFolder) => {
         assert.equal(typeof rulesOf(rules).ignores(parts.join('/'), isFolder), 'boolean');
       }),

@@ -119,8 +119,8 @@ describe('tree/names: what a name may be', () => {
     });
   }
 
-  it('never throws and never takes a separator or control character', () => {
-    fc.assert(
+  it('never throws and never takes a separator or control character', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 20 }), (name) => {
         if (whyUnsafeName(name) !== null) return;
         // eslint-disable-next-line no-control-regex -- control characters are what it looks for
@@ -130,7 +130,7 @@ describe('tree/names: what a name may be', () => {
     );
   });
 
-  it('takes no spelling of .git with ignorable characters, dots and case mixed in', () => {
+  it('takes no spelling of .git with ignorable characters, dots and case mixed in', async () => {
     const noise = fc.constantFrom('', '\u200b', '\u200d', '\ufeff', '\u2061');
     const letters = fc.tuple(
       fc.constantFrom('.', '．'),
@@ -142,7 +142,9 @@ describe('tree/names: what a name may be', () => {
       fc.constantFrom('t', 'T', 'ｔ'),
       fc.constantFrom('', '.', ' ', '. ', ':', '::$INDEX_ALLOCATION'),
     );
-    fc.assert(fc.property(letters, (parts) => assert.equal(isGitOrWnName(parts.join('')), true)));
+    await fc.assert(
+      fc.property(letters, (parts) => assert.equal(isGitOrWnName(parts.join('')), true)),
+    );
   });
 });
 
@@ -166,8 +168,8 @@ describe('tree/names: the second of two worknodes of one name', () => {
     });
   }
 
-  it('shows every good name as a good name with the id in it', () => {
-    fc.assert(
+  it('shows every good name as a good name with the id in it', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 250 }), (name) => {
         fc.pre(whyUnsafeName(name) === null);
         const display = suffixedName(name, ID.slice(0, 10));

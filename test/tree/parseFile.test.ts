@@ -39,8 +39,8 @@ describe('tree/readback: front matter past the limit', () => {
 });
 
 describe('tree/readback: laws', () => {
-  it('a file that is as it was written gives the document and no edits', () => {
-    fc.assert(
+  it('a file that is as it was written gives the document and no edits', async () => {
+    await fc.assert(
       fc.property(documents, fieldMaps, (doc, fields) => {
         const projection = renderFieldsIntoText(doc, fields);
         const read = parseSavedFile('a.md', projection, projection.text, NO_SCHEMA);
@@ -50,9 +50,9 @@ describe('tree/readback: laws', () => {
     );
   });
 
-  it('what a user saved is what every device shows, byte for byte', () => {
+  it('what a user saved is what every device shows, byte for byte', async () => {
     let saves = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         documents,
         fieldMaps,
@@ -72,8 +72,8 @@ describe('tree/readback: laws', () => {
     assert.ok(saves > 300, `only ${saves} saves were looked at`);
   });
 
-  it('a file whose front matter broke is committed as it is', () => {
-    fc.assert(
+  it('a file whose front matter broke is committed as it is', async () => {
+    await fc.assert(
       fc.property(documents, fieldMaps, textEdits, (doc, fields, edit) => {
         const projection = renderFieldsIntoText(doc, fields);
         const file = edit(projection.text);
@@ -89,8 +89,8 @@ describe('tree/readback: laws', () => {
     );
   });
 
-  it('a change of values alone leaves the document alone', () => {
-    fc.assert(
+  it('a change of values alone leaves the document alone', async () => {
+    await fc.assert(
       fc.property(documents, fieldMaps, fieldMaps, (doc, fields, others) => {
         const matter = parseFrontMatter(doc);
         fc.pre(matter.ok && matter.repeated.every(({ key }) => fields.has(key)));
@@ -109,8 +109,8 @@ describe('tree/readback: laws', () => {
     );
   });
 
-  it('an edit of the body leaves the front matter of the document alone', () => {
-    fc.assert(
+  it('an edit of the body leaves the front matter of the document alone', async () => {
+    await fc.assert(
       fc.property(documents, fieldMaps, fc.string(), (doc, fields, tail) => {
         const matter = parseFrontMatter(doc);
         fc.pre(matter.ok && matter.block !== null && doc[matter.block.bodyStart - 1] === '\n');
@@ -123,8 +123,8 @@ describe('tree/readback: laws', () => {
     );
   });
 
-  it('the edits, made to the fields before, give the fields that the file shows', () => {
-    fc.assert(
+  it('the edits, made to the fields before, give the fields that the file shows', async () => {
+    await fc.assert(
       fc.property(documents, fieldMaps, textEdits, (doc, fields, edit) => {
         const projection = renderFieldsIntoText(doc, fields);
         const file = edit(projection.text);

@@ -209,7 +209,7 @@ describe('tree/query: mistakes', () => {
     assert.throws(() => parseQuery('not '.repeat(1_000) + 'ready'), /fewer parentheses/);
   });
 
-  it('gives an answer or an error for any text', () => {
+  it('gives an answer or an error for any text', async () => {
     const piece = fc.constantFrom(
       ' ',
       'and',
@@ -228,7 +228,7 @@ describe('tree/query: mistakes', () => {
       '7d',
       'ago',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(piece, fc.string({ unit: 'binary', maxLength: 2 }))), (all) => {
         try {
           assert.equal(typeof holds(all.join(''), item({ a: 'x' })), 'boolean');
@@ -240,9 +240,9 @@ describe('tree/query: mistakes', () => {
     );
   });
 
-  it('obeys the laws of and, or and not', () => {
+  it('obeys the laws of and, or and not', async () => {
     const leaf = fc.constantFrom('ready', 'blocked', 'a=1', 'a=2', '"roof"', 'b~x');
-    fc.assert(
+    await fc.assert(
       fc.property(leaf, leaf, leaf, fc.boolean(), (p, q, r, blocked) => {
         const of = item({ a: 1, b: ['x'] }, { blocked });
         assert.equal(holds(`not (${p} and ${q})`, of), holds(`not ${p} or not ${q}`, of));

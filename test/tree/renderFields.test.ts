@@ -200,8 +200,8 @@ describe('tree/overlay: how a field shows', () => {
     it(what, () => assert.equal(shown(doc, fields), file));
   }
 
-  it('leaves every document alone that has no other fields than it spells', () => {
-    fc.assert(
+  it('leaves every document alone that has no other fields than it spells', async () => {
+    await fc.assert(
       fc.property(documents, (doc) => {
         const matter = parseFrontMatter(doc);
         fc.pre(matter.ok);
@@ -212,8 +212,8 @@ describe('tree/overlay: how a field shows', () => {
     );
   });
 
-  it('shows every field so that it reads back, in whatever document', () => {
-    fc.assert(
+  it('shows every field so that it reads back, in whatever document', async () => {
+    await fc.assert(
       fc.property(documents, fieldMaps, (doc, fields) => {
         const matter = parseFrontMatter(doc);
         fc.pre(matter.ok);
@@ -231,8 +231,8 @@ describe('tree/overlay: how a field shows', () => {
     );
   });
 
-  it('says in its segments exactly where file and document differ', () => {
-    fc.assert(
+  it('says in its segments exactly where file and document differ', async () => {
+    await fc.assert(
       fc.property(documents, fieldMaps, (doc, fields) => {
         const { text, segments } = renderFieldsIntoText(doc, fields);
         let rebuilt = '';
@@ -248,8 +248,8 @@ describe('tree/overlay: how a field shows', () => {
     );
   });
 
-  it('keeps the body whatever the fields are', () => {
-    fc.assert(
+  it('keeps the body whatever the fields are', async () => {
+    await fc.assert(
       fc.property(fieldMaps, fc.string(), (fields, tail) => {
         const doc = `---\nstatus: todo\n---\nBody ${tail}`;
         assert.ok(renderFieldsIntoText(doc, fields).text.endsWith(`---\nBody ${tail}`));

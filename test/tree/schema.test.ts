@@ -220,7 +220,7 @@ describe('tree/schema: mistakes in the file', () => {
     assert.equal(schema.crdtOf('x', 'constructor'), null);
   });
 
-  it('gives an error or a schema for any text', () => {
+  it('gives an error or a schema for any text', async () => {
     const piece = fc.constantFrom(
       'types:',
       '\n',
@@ -234,7 +234,7 @@ describe('tree/schema: mistakes in the file', () => {
       ',',
       '"',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(piece, fc.string({ maxLength: 3 })), { maxLength: 20 }),
         (all) => {

@@ -17,12 +17,12 @@ describe('tree/eol', () => {
     assert.equal(decodeSettingsFile(bytesOf(`\ufeff${text}`)), text);
   });
 
-  it('gives back every valid text byte for byte', () => {
+  it('gives back every valid text byte for byte', async () => {
     const piece = fc.oneof(
       fc.constantFrom('\n', '\r\n', '\r', '\ufeff', 'a', '\u2028', '🙂'),
       fc.string({ unit: 'grapheme', maxLength: 4 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece), (pieces) => {
         const bytes = bytesOf(pieces.join('').replaceAll('\0', ''));
         const decoded = decodeText(bytes);
@@ -33,8 +33,8 @@ describe('tree/eol', () => {
     );
   });
 
-  it('gives back or refuses arbitrary bytes, and never changes them', () => {
-    fc.assert(
+  it('gives back or refuses arbitrary bytes, and never changes them', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const decoded = decodeText(bytes);
         if (!decoded.ok) return;

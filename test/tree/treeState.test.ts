@@ -29,7 +29,7 @@ describe('tree/state', () => {
 
   it('is the same after catching up as after loading, and knows its invalid files without the snapshot', async () => {
     let caughtUp = 0;
-    const property = fc.asyncProperty(fc.array(STEP, { maxLength: 40 }), async (steps) => {
+    const property = fc.property(fc.array(STEP, { maxLength: 40 }), async (steps) => {
       const storage = new SimDisk({ random: new Seeded(1) }).open();
       const load = (): Promise<TreeState> => TreeState.load(storage, holds);
       const states = [await load(), await load()];

@@ -25,9 +25,9 @@ class Places {
 }
 
 describe('tree/whereabouts', () => {
-  it('says the same whether it is asked after each change or only at the end', () => {
+  it('says the same whether it is asked after each change or only at the end', async () => {
     const CHANGE = fc.tuple(fc.constantFrom(...PATHS), fc.constantFrom(null, ...NODES));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(CHANGE, { maxLength: 12 }), (changes) => {
         const [asked, left] = [new Places(), new Places()];
         asked.all();

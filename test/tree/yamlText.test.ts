@@ -64,15 +64,15 @@ describe('tree/yaml-text', () => {
     it(`spells ${text}`, () => assert.equal(flowText(value), text));
   }
 
-  it('spells every value so that it reads back', () => {
-    fc.assert(
+  it('spells every value so that it reads back', async () => {
+    await fc.assert(
       fc.property(values, (value) => same(`k: ${flowText(value)}\n`, value)),
       { numRuns: 1_000 },
     );
   });
 
-  it('spells every string in every quote so that it reads back', () => {
-    fc.assert(
+  it('spells every string in every quote so that it reads back', async () => {
+    await fc.assert(
       fc.property(strings, fc.constantFrom('plain', 'single', 'double'), (value, quote) => {
         same(`k: ${flowText(value, quote)} # c\n`, value);
       }),
@@ -80,8 +80,8 @@ describe('tree/yaml-text', () => {
     );
   });
 
-  it('spells every key so that it reads back', () => {
-    fc.assert(
+  it('spells every key so that it reads back', async () => {
+    await fc.assert(
       fc.property(strings, (key) => {
         const parsed = parseYaml(`${formatYamlKey(key)}: x\n`);
         assert.ok(parsed.ok);
@@ -98,9 +98,9 @@ describe('tree/yaml-text', () => {
     same(`k: ${flowText(map)}\n`, map);
   });
 
-  it('spells every list as a block so that it reads back', () => {
+  it('spells every list as a block so that it reads back', async () => {
     const list = fc.array(values, { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(list, fc.nat({ max: 4 }), (elements, indent) => {
         const margin = ' '.repeat(indent);
         same(`k:\n${margin}${blockListText(elements, indent) ?? ''}\n`, elements);
@@ -110,7 +110,7 @@ describe('tree/yaml-text', () => {
     assert.equal(blockListText([], 2), null);
   });
 
-  it('spells text as a literal block so that it reads back, or not at all', () => {
+  it('spells text as a literal block so that it reads back, or not at all', async () => {
     const line = fc.constantFrom(
       'a',
       ' b',
@@ -129,7 +129,7 @@ describe('tree/yaml-text', () => {
       strings,
     );
     let spelledCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.integer({ min: 1, max: 4 }), (value, indent) => {
         const literal = literalBlockText(value, indent);
         if (literal === null) return;
@@ -141,9 +141,9 @@ describe('tree/yaml-text', () => {
     assert.ok(spelledCount > 100, `only ${spelledCount} were spelled`);
   });
 
-  it('spells equal values alike', () => {
+  it('spells equal values alike', async () => {
     const pair = fc.tuple(fc.constantFrom('a', 'b', 'c'), scalars);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(pair, { selector: ([key]) => key }), (pairs) => {
         assert.equal(flowText(new Map(pairs)), flowText(new Map(pairs.toReversed())));
       }),

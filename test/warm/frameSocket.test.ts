@@ -20,7 +20,7 @@ describe('the frames between a client and the warm process', () => {
   it('arrive whole and in order, wherever the stream is cut', async () => {
     const frame = fc.record({ kind: fc.nat(255), bytes: fc.uint8Array({ maxLength: 300 }) });
     const sizes = fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1 });
-    const property = fc.asyncProperty(fc.array(frame), sizes, async (sent, cuts) => {
+    const property = fc.property(fc.array(frame), sizes, async (sent, cuts) => {
       const [sender, { wire, frames }] = [fakeSocket(), fakeSocket()];
       for (const { kind, bytes } of sent) sender.frames.send(kind, bytes);
       const stream = Buffer.concat(sender.wire.written);

@@ -148,7 +148,7 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
       if (known.has(workspace)) note(ms, { workspace });
     };
   };
-  const counter = (name: string, help: string, ...labelNames: string[]): Counter =>
+  const counter = (name: string, help: string, ...labelNames: string[]): Counter<string> =>
     new prometheus.Counter({ name, help, labelNames, registers });
   const sessions = counter('wn_anchor_sessions_total', 'Ended sessions, by result.', 'end');
   const refused = counter('wn_anchor_refused_total', 'Refused callers, by reason.', 'reason');

@@ -52,8 +52,8 @@ describe('raft: changes of configuration', () => {
     assert.throws(() => enterJoint(conf([]), [{ type: 'voter', id: 1 }], true), /outgoing voters/);
   });
 
-  it('through a joint configuration end where single changes would', () => {
-    fc.assert(
+  it('through a joint configuration end where single changes would', async () => {
+    await fc.assert(
       fc.property(fc.array(single, { maxLength: 6 }), (changes) => {
         const before = conf([1, 2, 3]);
         const after = naive(before.voters, changes);
@@ -68,8 +68,8 @@ describe('raft: changes of configuration', () => {
     );
   });
 
-  it('make no more than one voter more or less without one', () => {
-    fc.assert(
+  it('make no more than one voter more or less without one', async () => {
+    await fc.assert(
       fc.property(fc.array(single, { maxLength: 4 }), (changes) => {
         const after = naive([1, 2, 3], changes);
         const moved = [1, 2, 3, 4, 5, 6].filter(
@@ -85,8 +85,8 @@ describe('raft: changes of configuration', () => {
     );
   });
 
-  it('keep configurations sound, whatever is asked in which order', () => {
-    fc.assert(
+  it('keep configurations sound, whatever is asked in which order', async () => {
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 8 }), (changes) => {
         let now = conf([1, 2, 3]);
         for (const asked of changes) {
@@ -115,8 +115,8 @@ describe('raft: changes of configuration', () => {
     assert.deepEqual([...enterJoint(conf([1, 2, 3]), again, true).kept], [1, 2, 3]);
   });
 
-  it('survive their encoding, and nothing else does', () => {
-    fc.assert(
+  it('survive their encoding, and nothing else does', async () => {
+    await fc.assert(
       fc.property(change, (asked) => {
         const decoded = decodeConfChange(encodeConfChange(asked));
         assert.deepEqual({ ...decoded, context: Uint8Array.from(decoded.context) }, asked);

@@ -15,8 +15,8 @@ function terms(entries: readonly RaftEntry[]): readonly Term[] {
 }
 
 describe('raft: entries within a size', () => {
-  it('are the longest beginning that fits, and at least one', () => {
-    fc.assert(
+  it('are the longest beginning that fits, and at least one', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(300), { maxLength: 8 }), fc.nat(900), (sizes, maxBytes) => {
         const all = sizes.map((size, at) => entry(at + 1, 1, size));
         const taken = limitSize(all, maxBytes);
@@ -47,8 +47,8 @@ describe('raft: the unstable end of a log', () => {
 });
 
 describe('raft: a log half stored', () => {
-  it('reads as one, within any size', () => {
-    fc.assert(
+  it('reads as one, within any size', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(200), { minLength: 2, maxLength: 10 }),
         fc.nat(10),

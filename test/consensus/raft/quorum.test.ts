@@ -51,8 +51,8 @@ function naiveVote(
 }
 
 describe('raft: quorums', () => {
-  it('commit what the best majority has, of both halves', () => {
-    fc.assert(
+  it('commit what the best majority has, of both halves', async () => {
+    await fc.assert(
       fc.property(ids, ids, acks, (voters, votersOutgoing, given) => {
         const acked = byId(given);
         const [incoming, outgoing] = [
@@ -71,8 +71,8 @@ describe('raft: quorums', () => {
     );
   });
 
-  it('win, lose or wait as all ways of voting on would have it', () => {
-    fc.assert(
+  it('win, lose or wait as all ways of voting on would have it', async () => {
+    await fc.assert(
       fc.property(ids, ids, votes, (voters, votersOutgoing, given) => {
         const cast = byId(given);
         const joint = { voters, votersOutgoing };

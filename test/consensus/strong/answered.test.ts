@@ -25,9 +25,9 @@ function item(
 }
 
 describe('answers remembered', () => {
-  it('are the latest, in their order, as a list would keep them', () => {
+  it('are the latest, in their order, as a list would keep them', async () => {
     let dropped = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(30_000_000), { maxLength: 60 }),
         fc.integer({ min: 1, max: 40 }),

@@ -21,9 +21,9 @@ const chosen = (members: readonly Member[], bits: number): MemberId[] =>
   members.filter((_, at) => (bits >> at) & 1).map(({ id }) => id);
 
 describe('configurations', () => {
-  it('change as Raft changes the same by an explicit transition, and follow from each other', () => {
+  it('change as Raft changes the same by an explicit transition, and follow from each other', async () => {
     let [made, refused, removed] = [0, 0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 3, maxLength: 8 }), (steps) => {
         let [configuration, next, index] = [GROUP.first, 2, 0];
         for (const { added, ...picks } of steps) {

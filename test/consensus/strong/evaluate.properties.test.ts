@@ -143,8 +143,8 @@ describe('evaluation, properties', () => {
   const seen = new Map<string, number>();
   const count = (what: string): void => void seen.set(what, (seen.get(what) ?? 0) + 1);
 
-  it('what the effects say is what the state holds', () => {
-    fc.assert(
+  it('what the effects say is what the state holds', async () => {
+    await fc.assert(
       fc.property(log, ({ entries, state }) => {
         for (const { evaluation } of entries) {
           count(word(evaluation.outcome));
@@ -174,8 +174,8 @@ describe('evaluation, properties', () => {
     assert.deepEqual(rare, [], `hardly happened: ${JSON.stringify([...seen])}`);
   });
 
-  it('a rejected or repeated request changes nothing but what is remembered', () => {
-    fc.assert(
+  it('a rejected or repeated request changes nothing but what is remembered', async () => {
+    await fc.assert(
       fc.property(log, ({ entries }) => {
         let before = initialState(GROUP);
         for (const { evaluation } of entries) {
@@ -191,8 +191,8 @@ describe('evaluation, properties', () => {
     );
   });
 
-  it('is the same again, on a state that was dropped and read back at any entry', () => {
-    fc.assert(
+  it('is the same again, on a state that was dropped and read back at any entry', async () => {
+    await fc.assert(
       fc.property(log, fc.nat(), ({ entries, state }, pick) => {
         const cut = pick % (entries.length + 1);
         let again = initialState(GROUP);
@@ -209,8 +209,8 @@ describe('evaluation, properties', () => {
     );
   });
 
-  it('an overlay that is dropped leaves no trace in the state below it', () => {
-    fc.assert(
+  it('an overlay that is dropped leaves no trace in the state below it', async () => {
+    await fc.assert(
       fc.property(log, fc.nat(), ({ entries }, pick) => {
         const at = pick % entries.length;
         const below = entries[at - 1]?.evaluation.state ?? initialState(GROUP);
@@ -225,8 +225,8 @@ describe('evaluation, properties', () => {
     );
   });
 
-  it('outcomes say the same after encoding', () => {
-    fc.assert(
+  it('outcomes say the same after encoding', async () => {
+    await fc.assert(
       fc.property(log, ({ entries }) => {
         for (const { evaluation } of entries) {
           const encoded = encodeOutcome(evaluation.outcome);
@@ -238,10 +238,10 @@ describe('evaluation, properties', () => {
     );
   });
 
-  it('throws for no bytes, neither for changed entries nor for noise', () => {
+  it('throws for no bytes, neither for changed entries nor for noise', async () => {
     let [rejected, others] = [0, 0];
     const change = fc.record({ at: fc.nat(), byte: fc.nat(255), cut: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(
         log,
         fc.nat(),
@@ -263,7 +263,7 @@ describe('evaluation, properties', () => {
       ),
       RUNS,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 300 }), fc.boolean(), (data, kind) => {
         const type = kind ? 'normal' : 'confChange';
         const { outcome } = evaluate(initialState(GROUP), { index: 1, term: 1, type, data });

@@ -63,8 +63,8 @@ describe('Merkle tree', () => {
     });
   });
 
-  it('grows to the root of the definition, and an older frontier stays what it was', () => {
-    fc.assert(
+  it('grows to the root of the definition, and an older frontier stays what it was', async () => {
+    await fc.assert(
       fc.property(leaves, (list) => {
         const trees = [EMPTY_TREE];
         const hashes: Uint8Array[] = [];
@@ -86,9 +86,9 @@ describe('Merkle tree', () => {
     );
   });
 
-  it('proves each leaf of each size from kept hashes, and nothing else', () => {
+  it('proves each leaf of each size from kept hashes, and nothing else', async () => {
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(leaves, fc.nat(), fc.nat(), fc.nat(255), (list, pick, other, bit) => {
         const hashes: Uint8Array[] = [];
         let tree = EMPTY_TREE;

@@ -167,10 +167,10 @@ describe('strong requests', () => {
     assert.throws(() => decodeRequest(encodeCanonical([...parts, null])), isInvalid);
   });
 
-  it('throw nothing but `invalid` for changed bytes', () => {
+  it('throw nothing but `invalid` for changed bytes', async () => {
     const bytes = encodeRequest(request(ALICE, ACTIONS, { expects: EXPECTS }));
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.byteLength - 1), fc.nat(255), (at, byte) => {
         const changed = Uint8Array.from(bytes);
         changed[at] = byte;

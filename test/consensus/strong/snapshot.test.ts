@@ -42,12 +42,12 @@ describe('snapshots of the strong state', () => {
     }
   });
 
-  it('are refused cut at any byte, with any byte changed, and of another group', () => {
+  it('are refused cut at any byte, with any byte changed, and of another group', async () => {
     const bytes = someState();
     for (let end = 0; end < bytes.byteLength; end++) {
       assert.throws(() => decodeState(bytes.subarray(0, end), GROUP), isInvalid, `cut at ${end}`);
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.byteLength - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
         const changed = Uint8Array.from(bytes);
         changed[at] = (changed[at] ?? 0) ^ mask;

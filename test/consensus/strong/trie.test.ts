@@ -11,9 +11,9 @@ const key = fc.string({
 const change = fc.tuple(key, fc.option(fc.nat(9), { freq: 2 }));
 
 describe('persistent map', () => {
-  it('does what a map does, and every older one stays', () => {
+  it('does what a map does, and every older one stays', async () => {
     let [removed, replaced] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 20, maxLength: 80 }), (changes) => {
         let trie = Trie.empty<number>();
         const model = new Map<string, number>();

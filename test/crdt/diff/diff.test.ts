@@ -81,8 +81,8 @@ function unlike(lines: number, from: string): string {
 }
 
 describe('diffText', () => {
-  it('gives runs that lead from one text to the other', () => {
-    fc.assert(
+  it('gives runs that lead from one text to the other', async () => {
+    await fc.assert(
       fc.property(pairs, ({ before, after }) => {
         assert.equal(applyRuns(before, diffToTextRuns(before, after)), after);
       }),
@@ -90,8 +90,8 @@ describe('diffText', () => {
     );
   });
 
-  it('never splits a grapheme of either text', () => {
-    fc.assert(
+  it('never splits a grapheme of either text', async () => {
+    await fc.assert(
       fc.property(pairs, ({ before, after }) => {
         const old = boundaries(before);
         const now = boundaries(after);
@@ -236,8 +236,8 @@ describe('diffText', () => {
 });
 
 describe('diffLines', () => {
-  it('gives hunks that, applied, lead from one text to the other', () => {
-    fc.assert(
+  it('gives hunks that, applied, lead from one text to the other', async () => {
+    await fc.assert(
       fc.property(pairs, ({ before, after }) => {
         const source = before.match(/[^\n]*\n|[^\n]+/g) ?? [];
         const result: string[] = [];

@@ -38,9 +38,9 @@ function assertClusters(text: string): void {
 }
 
 describe('clusterAround', () => {
-  it('knows the borders of any text', () => {
+  it('knows the borders of any text', async () => {
     const text = fc.array(fc.constantFrom(...PARTS), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(text, (parts) => assertClusters(parts.join(''))),
       { numRuns: FUZZ_RUNS * 20 },
     );

@@ -27,8 +27,8 @@ function leastCost(a: Int32Array, b: Int32Array): number {
 }
 
 describe('editScript', () => {
-  it('leads from one sequence to the other by the fewest changes', () => {
-    fc.assert(
+  it('leads from one sequence to the other by the fewest changes', async () => {
+    await fc.assert(
       fc.property(sequence, sequence, (a, b) => {
         const { edits, isShortest } = editScript(a, b, newDiffBudget());
         const result: number[] = [];

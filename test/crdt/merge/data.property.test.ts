@@ -76,8 +76,8 @@ for (const { path, printers, parse: read } of FORMATS) {
   const parse = (text: string): Data => read(text) as Data;
 
   describe(`merging ${path}, whatever two people do to it`, () => {
-    it('a version that only one side changed stands byte for byte', () => {
-      fc.assert(
+    it('a version that only one side changed stands byte for byte', async () => {
+      await fc.assert(
         fc.property(texts, ({ texts: [base, one, other] }) => {
           assert.deepEqual(merge(base, one, base), { text: one, clashes: [] });
           assert.deepEqual(merge(base, base, other), { text: other, clashes: [] });
@@ -87,8 +87,8 @@ for (const { path, printers, parse: read } of FORMATS) {
       );
     });
 
-    it('the result can be read, with any of the lost versions in it, too', () => {
-      fc.assert(
+    it('the result can be read, with any of the lost versions in it, too', async () => {
+      await fc.assert(
         fc.property(texts, ({ texts }) => {
           const merged = merge(...texts);
           parse(merged.text);
@@ -99,8 +99,8 @@ for (const { path, printers, parse: read } of FORMATS) {
       );
     });
 
-    it('each change is in the text or in a clash, and nothing that nobody wrote', () => {
-      fc.assert(
+    it('each change is in the text or in a clash, and nothing that nobody wrote', async () => {
+      await fc.assert(
         fc.property(texts, ({ base, earlier, later, texts }) => {
           const merged = merge(...texts);
           const before = new Set(textsIn(base));
@@ -122,8 +122,8 @@ for (const { path, printers, parse: read } of FORMATS) {
       );
     });
 
-    it('which side is later matters only for clashes and order', () => {
-      fc.assert(
+    it('which side is later matters only for clashes and order', async () => {
+      await fc.assert(
         fc.property(texts, ({ texts: [base, one, other] }) => {
           const [merged, swapped] = [merge(base, one, other), merge(base, other, one)];
           if (merged.clashes.length + swapped.clashes.length > 0) return;

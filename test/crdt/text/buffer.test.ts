@@ -22,9 +22,9 @@ describe('TextBuffer', () => {
     assert.equal(buffer.slice(1, 4), 'a漢🇩');
   });
 
-  it('equals an array of code points under any edits', () => {
+  it('equals an array of code points under any edits', async () => {
     const edit = fc.tuple(fc.nat(9_999), fc.nat(5), piece);
-    fc.assert(
+    await fc.assert(
       fc.property(piece, fc.array(edit, { maxLength: 60 }), (start, edits) => {
         const buffer = new TextBuffer(start);
         const model = [...start];

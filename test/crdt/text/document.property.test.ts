@@ -33,8 +33,8 @@ describe('text documents, random histories', function () {
   for (const dead of [false, true]) {
     const kind = dead ? 'with dead ops' : 'all live';
 
-    it(`converge in any order of arrival, ${kind}`, () => {
-      fc.assert(
+    it(`converge in any order of arrival, ${kind}`, async () => {
+      await fc.assert(
         fc.property(histories({ dead }), picks, picks, (history, one, other) => {
           const expected = liveText(history);
           for (const engine of ENGINES) {
@@ -49,8 +49,8 @@ describe('text documents, random histories', function () {
       );
     });
 
-    it(`are the same added one by one and read at each step, ${kind}`, () => {
-      fc.assert(
+    it(`are the same added one by one and read at each step, ${kind}`, async () => {
+      await fc.assert(
         fc.property(histories({ dead }), picks, (history, order) => {
           const ops = arrivals(history, order);
           for (const engine of ENGINES) {
@@ -70,8 +70,8 @@ describe('text documents, random histories', function () {
       );
     });
 
-    it(`show the text of any earlier version, ${kind}`, () => {
-      fc.assert(
+    it(`show the text of any earlier version, ${kind}`, async () => {
+      await fc.assert(
         fc.property(histories({ dead }), picks, fc.nat(999), (history, order, pick) => {
           const past = history.ops.slice(0, 1 + (pick % Math.max(1, history.ops.length)));
           const heads = headsOf(past);
@@ -86,8 +86,8 @@ describe('text documents, random histories', function () {
       );
     });
 
-    it(`go on from a snapshot, ${kind}`, () => {
-      fc.assert(
+    it(`go on from a snapshot, ${kind}`, async () => {
+      await fc.assert(
         fc.property(histories({ dead }), picks, fc.nat(999), (history, order, pick) => {
           const ops = arrivals(history, order);
           const cut = pick % (ops.length + 1);
@@ -112,11 +112,11 @@ describe('text documents, random histories', function () {
     });
   }
 
-  it('are edited as typed on what shows, dead ops or not', () => {
+  it('are edited as typed on what shows, dead ops or not', async () => {
     const edits = fc.array(fc.tuple(fc.nat(999), fc.nat(5), fc.constantFrom('', 'é', '🙂x')), {
       maxLength: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(histories({ dead: true }), edits, (history, typed) => {
         const document = merged(history.ops, {});
         const before = document.text();

@@ -22,7 +22,7 @@ const STEP = fc.record({
 });
 
 describe('repo/index/children', () => {
-  it('finds the children that a sorted list has', () => {
+  it('finds the children that a sorted list has', async () => {
     const property = fc.property(fc.array(STEP, { maxLength: 40 }), (steps) => {
       const tables = new Tables(new SimKeyValue());
       const model = new Map<string, readonly Child[]>();
@@ -48,7 +48,7 @@ describe('repo/index/children', () => {
         );
       }
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 
   it('finds nothing under a name that is longer than any key', () => {

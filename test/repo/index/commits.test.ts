@@ -29,8 +29,8 @@ const STEP = fc.oneof(
 );
 
 describe('repo/index/commits', () => {
-  it('holds what a map of records would, written out or not', () => {
-    fc.assert(
+  it('holds what a map of records would, written out or not', async () => {
+    await fc.assert(
       fc.property(fc.array(STEP, { maxLength: 120 }), fc.nat(SEQ_MAX), (steps, from) => {
         const tables = new Tables(new SimKeyValue());
         const model = new Map<string, CommitRecord>();

@@ -29,8 +29,8 @@ const STEP = fc.oneof(
 );
 
 describe('repo/index/touches', () => {
-  it('are all there, in the order of time, however runs overlap', () => {
-    fc.assert(
+  it('are all there, in the order of time, however runs overlap', async () => {
+    await fc.assert(
       fc.property(fc.array(STEP, { maxLength: 200 }), (steps) => {
         const tables = new Tables(new SimKeyValue());
         const log = new NodeOpIndexWriter(tables);

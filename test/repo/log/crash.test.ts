@@ -130,7 +130,7 @@ describe('log store: crashes', function () {
   it('keeps what was acknowledged, and calls nothing damaged that a crash tore', async () => {
     const plan = fc.array(PLANNED, { minLength: 1, maxLength: 12 });
     await fc.assert(
-      fc.asyncProperty(fc.nat(), plan, async (seed, steps) => {
+      fc.property(fc.nat(), plan, async (seed, steps) => {
         const history = new History(seed);
         for (const step of steps) await history.take(step);
         await history.restart(true);

@@ -64,10 +64,10 @@ describe('announcements', () => {
     assert.equal(identifyAnnouncer(KEY, [A, B, C], { ...told, port: 4_001 }).who, 'stranger');
   });
 
-  it('of any other form are no announcements', () => {
+  it('of any other form are no announcements', async () => {
     const text = fc.string({ unit: 'binary', maxLength: 80 });
     const port = fc.oneof(fc.integer(), fc.constantFrom(0, -1, 65_536, NaN, 1.5, Infinity));
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, port, (instance, tag, port) => {
         assert.equal(identifyAnnouncer(KEY, [A, B], { instance, tag, port }).who, 'stranger');
       }),

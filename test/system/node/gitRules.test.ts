@@ -185,7 +185,7 @@ describe('node/gitrules', function () {
     const writeAll = (paths: readonly string[], texts: readonly string[]): void =>
       paths.forEach((path, at) => write(`repo/${path}`, texts[at] ?? ''));
     await fc.assert(
-      fc.asyncProperty(fc.tuple(file, file, file), fc.tuple(file, file), async (above, own) => {
+      fc.property(fc.tuple(file, file, file), fc.tuple(file, file), async (above, own) => {
         writeAll(outer, above);
         writeAll(inner, []);
         fc.pre(ignoredByGit(place, ['zz', 'yy/zz']).size < 3);

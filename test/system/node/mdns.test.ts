@@ -51,10 +51,10 @@ describe('packets of multicast DNS', () => {
     assert.equal(announcementsInPacket(after(MDNS_RECORDS_MAX), HOST).length, 0);
   });
 
-  it('of any bytes that decode are read without a fault', () => {
+  it('of any bytes that decode are read without a fault', async () => {
     const good = announcementPacket(TOLD);
     const changes = fc.array(fc.tuple(fc.nat(good.byteLength - 1), fc.nat(255)), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(changes, (changes) => {
         const bytes = Buffer.from(good);
         for (const [at, byte] of changes) bytes[at] = byte;

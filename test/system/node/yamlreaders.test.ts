@@ -129,8 +129,8 @@ const expected = (values: readonly string[]): unknown => [
 
 describe('tree/yaml-text, as other programs read it', () => {
   for (const version of ['1.1', '1.2'] as const) {
-    it(`keeps every string a string in YAML ${version}`, () => {
-      fc.assert(
+    it(`keeps every string a string in YAML ${version}`, async () => {
+      await fc.assert(
         fc.property(fc.array(texts, { maxLength: 20 }), (all) => {
           const values = all.filter((value) => value !== '__proto__' && !isDate(value));
           assert.deepEqual(parse(document(values), { version, merge: true }), expected(values));
@@ -141,12 +141,12 @@ describe('tree/yaml-text, as other programs read it', () => {
     });
   }
 
-  it('keeps every string a string in PyYAML', function () {
+  it('keeps every string a string in PyYAML', async function () {
     const script =
       'import json, sys, yaml\nfor text in json.load(sys.stdin): print(json.dumps(yaml.safe_load(text)))';
     const known = spawnSync('python3', ['-c', 'import yaml']);
     if (known.status !== 0) skip(this, 'PyYAML is not installed');
-    const samples = fc.sample(fc.array(texts, { maxLength: 20 }), { numRuns: 150, seed: 7 });
+    const samples = await fc.sample(fc.array(texts, { maxLength: 20 }), { numRuns: 150, seed: 7 });
     // PyYAML treats half of a surrogate pair as an error everywhere.
     const sets = [WORDS, ...samples].map((all) =>
       all.filter((value) => !/\p{Surrogate}/u.test(value) && !isDate(value)),
