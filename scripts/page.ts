@@ -52,6 +52,8 @@ export async function bundlePage(outdir: string): Promise<Metafile> {
     entryPoints: { worker: join(PAGE, 'offline/serviceWorker.ts') },
     outdir,
     format: 'iife',
+    // Workbox's private members.
+    mangleProps: /^_[a-z]/,
     define: { PAGE_FILES: JSON.stringify(files) },
   });
   return {

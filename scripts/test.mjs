@@ -38,21 +38,6 @@ const TEMPORARY_BYTES_MIN = 2 * 2 ** 30;
 
 const WORKERS_MAX = 8;
 
-/**
- * Tests run much code a few times each. V8 would spend a fifth of their CPU time on optimising that
- * code and on a small heap. Its flags differ between versions, and these are measured for Node.js 20.
- */
-const V8_FLAGS = [
-  'no-turbo-inlining',
-  'interrupt-budget=600000',
-  'always-sparkplug',
-  'no-lazy-feedback-allocation',
-  'no-flush-bytecode',
-  'min-semi-space-size=64',
-  'heap-growing-percent=300',
-  'single-threaded-gc',
-];
-
 /** The same text as in `test/support/skip.ts`. */
 const NO_REFERENCE_DATA = 'no reference data beside this checkout';
 
@@ -83,10 +68,7 @@ function runMocha(args, tally, env) {
   const reporter = ['--reporter', join(ROOT, 'scripts/reporter.cjs'), '-O', `tally=${tally}`];
   // With `--parallel` and one job, mocha loads the files by `require()`, which can't read TypeScript.
   const parallel = args[args.indexOf('--jobs') + 1] === '1' ? [] : ['--parallel'];
-  // Limits on time are meant for the flags that users have.
-  const isTuned = process.versions.v8.startsWith('11.3.') && env.MEASURED !== '1';
-  const flags = isTuned ? V8_FLAGS.map((flag) => `--node-option=${flag}`) : [];
-  const line = [mocha, ...flags, ...reporter, ...parallel, ...args];
+  const line = [mocha, ...reporter, ...parallel, ...args];
   return spawnSync(process.execPath, line, { cwd: ROOT, env, stdio: 'inherit' }).status ?? 1;
 }
 

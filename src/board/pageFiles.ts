@@ -33,9 +33,14 @@ export function loadStaticAsset(name: string): StaticAsset | null {
   const bytes = tryOr(null, () => readFileSync(join(import.meta.dirname, 'board', file)));
   if (bytes === null) return null;
   const etag = `"${createHash('sha256').update(bytes).digest('base64url')}"`;
-  const asset = { type, bytes, gzipped: gzipSync(bytes), etag };
+  const asset = { type, bytes, gzipped: compressAsset(bytes), etag };
   files.set(name, asset);
   return asset;
+}
+
+/** Each file is compressed only once, so the highest level costs little. */
+export function compressAsset(bytes: Buffer): Buffer {
+  return gzipSync(bytes, { level: 9 });
 }
 
 /** Phones fetch these without the session cookie. They are the same for every workspace. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { compressAsset } from '../../src/board/pageFiles.js';
 
 const PAGE = join(import.meta.dirname, '../../dist/board');
 const BYTES_MAX = 100_000;
@@ -10,7 +10,7 @@ describe('the page of the board', () => {
   const files = new Map(readdirSync(PAGE).map((name) => [name, readFileSync(join(PAGE, name))]));
 
   it(`is smaller than ${BYTES_MAX / 1000} KB when compressed`, () => {
-    const sizes = [...files.values()].map((content) => gzipSync(content).length);
+    const sizes = [...files.values()].map((content) => compressAsset(content).length);
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     assert.ok(bytes < BYTES_MAX, `${bytes} bytes`);
   });
