@@ -55,7 +55,7 @@ export function selfSigned(wish: Wish): Certificate {
 const newPair = (): Pair => generateKeyPairSync('ec', { namedCurve: 'P-256' });
 
 const pemKey = ({ privateKey }: Pair): string =>
-  privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+  privateKey.export({ type: 'pkcs8', format: 'pem' });
 
 const [INTEGER, BITS, OCTETS, OID, UTF8, TIME, SEQUENCE, SET] = [
   0x02, 0x03, 0x04, 0x06, 0x0c, 0x18, 0x30, 0x31,
