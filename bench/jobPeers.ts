@@ -111,12 +111,6 @@ export async function startRestate(folder: string): Promise<JobPeer> {
       },
     },
   );
-  // The SDK needs it, and Node.js has it from version 22 on.
-  (Promise as { withResolvers?: unknown }).withResolvers ??= function withResolvers() {
-    let [resolve, reject]: unknown[] = [];
-    const promise = new Promise((...both) => ([resolve, reject] = both));
-    return { promise, resolve, reject };
-  };
   // Two lines of log for each job would slow it down.
   process.env['RESTATE_LOGGING'] = 'WARN';
   const sdk = require('@restatedev/restate-sdk') as Restate;
