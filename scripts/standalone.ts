@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { promisify } from 'node:util';
-import { brotliCompress, constants } from 'node:zlib';
+import { brotliCompress, constants, zstdCompress } from 'node:zlib';
 
 import { build, type Plugin } from 'esbuild';
 
@@ -29,13 +29,24 @@ const ADDED = {
   '.gitignore': '*\n',
   'dist/standalone/unpacked.txt': 'The standalone file of wn has unpacked these files.\n',
 };
-/** These are small enough for a better quality, which would take a minute for the bundle. */
 const BINARY = /\.(node|wasm)$/;
 
-/** The window is the largest, because the bundle repeats modules. */
-function compress(files: readonly (readonly [string, Buffer])[], quality: number): Promise<Buffer> {
-  const params = { [constants.BROTLI_PARAM_QUALITY]: quality, [constants.BROTLI_PARAM_LGWIN]: 24 };
-  return promisify(brotliCompress)(Buffer.concat(files.map(([, bytes]) => bytes)), { params });
+type Files = readonly (readonly [path: string, bytes: Buffer])[];
+const joined = (files: Files): Buffer => Buffer.concat(files.map(([, bytes]) => bytes));
+
+/** The window covers the whole bundle, which repeats modules. Brotli takes twice as long for this size. */
+function compressTexts(files: Files): Promise<Buffer> {
+  const params = {
+    [constants.ZSTD_c_compressionLevel]: 19,
+    [constants.ZSTD_c_windowLog]: 25,
+    [constants.ZSTD_c_enableLongDistanceMatching]: 1,
+  };
+  return promisify(zstdCompress)(joined(files), { params });
+}
+
+function compressBinaries(files: Files): Promise<Buffer> {
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 10, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  return promisify(brotliCompress)(joined(files), { params });
 }
 
 /** `outdir` has the other files of `dist`. */
@@ -45,7 +56,7 @@ export async function writeStandalone(root: string, outdir: string): Promise<voi
   const { version } = JSON.parse(text('package.json')) as { version: string };
   const texts = [...contents].filter(([path]) => !BINARY.test(path));
   const binaries = [...contents].filter(([path]) => BINARY.test(path));
-  const streams = await Promise.all([compress(texts, 9), compress(binaries, 10)]);
+  const streams = await Promise.all([compressTexts(texts), compressBinaries(binaries)]);
   const packed = Buffer.concat(streams);
   const launcher = await bundleLauncher(root);
   const sha256 = createHash('sha256').update(packed).digest('hex');

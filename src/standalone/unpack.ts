@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { brotliDecompressSync } from 'node:zlib';
+import { brotliDecompressSync, zstdDecompressSync } from 'node:zlib';
 
 import { fromBase85 } from './base85.js';
 import { isPrivate, isPrivateFolder, makeFolder } from './privateFolder.js';
@@ -13,7 +13,7 @@ export interface PackedBuild {
   /** Of the compressed files. They are the standalone file's last line, as a comment in Base85. */
   readonly sha256: string;
   readonly packedBytes: number;
-  /** Where the second of the two Brotli streams begins. */
+  /** Where the texts in Zstandard end, and the binary files in Brotli begin. */
   readonly secondStreamAt: number;
   /** In the order of their bytes. */
   readonly files: readonly (readonly [path: string, size: number])[];
@@ -36,10 +36,11 @@ export function readPackedFiles(
   const lastLine = whole.subarray(whole.lastIndexOf('\n//') + '\n//'.length);
   const packed = fromBase85(lastLine, packedBytes);
   if (createHash('sha256').update(packed).digest('hex') !== sha256) return null;
-  const streams = [packed.subarray(0, secondStreamAt), packed.subarray(secondStreamAt)];
-  const bytes = Buffer.concat(
-    streams.map((each) => brotliDecompressSync(each, { chunkSize: 1 << 20 })),
-  );
+  const options = { chunkSize: 1 << 20 };
+  const bytes = Buffer.concat([
+    zstdDecompressSync(packed.subarray(0, secondStreamAt), options),
+    brotliDecompressSync(packed.subarray(secondStreamAt), options),
+  ]);
   let end = 0;
   const contents = files.map(([path, size]) => [path, bytes.subarray(end, (end += size))] as const);
   return new Map([...contents, [OWN_COPY, whole]]);

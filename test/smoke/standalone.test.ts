@@ -29,6 +29,13 @@ describe('the package', () => {
       [],
     );
   });
+
+  it('takes its locks without fcntl64, which Alpine lacks', () => {
+    for (const system of ['linux-x64', 'linux-arm64']) {
+      const addon = fs.readFileSync(join(DIST, 'native', system, 'fs-native-extensions.node'));
+      assert.deepEqual([addon.includes('fcntl'), addon.includes('fcntl64')], [true, false], system);
+    }
+  });
 });
 
 describe('the standalone file', function () {

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { brotliCompressSync } from 'node:zlib';
+import { brotliCompressSync, zstdCompressSync } from 'node:zlib';
 
 import { fromBase85, toBase85 } from '../../src/standalone/base85.js';
 import {
@@ -126,13 +126,15 @@ describe('unpacking', () => {
   });
 
   it('takes no packed files that differ from their hash', () => {
-    const packed = brotliCompressSync('a');
+    const texts = zstdCompressSync('a');
+    const packed = Buffer.concat([texts, brotliCompressSync('b')]);
     const file = join(dirname(folder), 'wn.js');
     fs.writeFileSync(file, `code\n//${toBase85(packed)}`);
     const read = (of: Buffer) =>
       readPackedFiles(file, {
         ...build,
         packedBytes: packed.length,
+        secondStreamAt: texts.length,
         sha256: createHash('sha256').update(of).digest('hex'),
       });
     assert.notEqual(read(packed), null);
