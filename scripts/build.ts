@@ -19,7 +19,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { basename, dirname, join, sep } from 'node:path';
 
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
-import { API } from 'typescript/sync';
+import { API } from 'typescript/async';
 
 import { copyAddons } from './addons.js';
 import { describePackages } from './bundledPackages.js';
@@ -185,8 +185,8 @@ async function bundleLibrary(outdir: string): Promise<Metafile> {
     outfile: join(outdir, 'library.cjs'),
     plugins: [...LIBRARY_PLUGINS],
   });
-  using compiler = new API();
-  const { outputText } = compiler.transpileDeclarationFromFile(join(folder, 'api.ts'));
+  await using compiler = new API();
+  const { outputText } = await compiler.transpileDeclarationFromFile(join(folder, 'api.ts'));
   const types = `${outputText}export declare const openWorkspace: OpenWorkspace;\n`;
   writeFileSync(join(outdir, 'library.d.cts'), types);
   return metafile;
