@@ -18,9 +18,7 @@ RUN apt-get update \
  && useradd --uid 10001 --gid wn --home-dir /data --no-create-home wn \
  && apt-get install --yes --no-install-recommends libnss-unknown \
  && rm -r /var/lib/apt/lists/*
-# Without the option, Node.js lets its heap for new objects grow larger than an anchor needs.
 ENV NODE_ENV=production \
-    NODE_OPTIONS=--max-semi-space-size=16 \
     HOME=/data \
     WN_HOME=/data/anchor/device
 COPY --from=build /src/package.json /src/oclif.manifest.json /src/LICENSE /src/NOTICE /opt/wn/

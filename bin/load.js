@@ -29,49 +29,54 @@ const USER_CACHES_MAX = 8;
 const USER_CACHE_KEPT_MS = 30 * 24 * 3_600_000;
 
 /**
- * V8's flags for an import, a clone or a large file, each with its default and the last major version
- * of V8 that we have measured it on. V8 prints an error for a flag that it no longer has. During a
- * merge, `merging` goes before the other values.
+ * V8's flags, each with its default and its values for a merge, for other long work such as an import,
+ * and for a process that stays, such as an anchor. The first of those that applies counts.
  */
-const LONG_WORK_FLAGS = [
-  // The young heap would grow to 32 or 64 MB, and keep dead buffers for as long as that takes to fill.
-  { name: 'semi-space-growth-factor', tuned: 1, usual: 2, lastV8: 14 },
+const FLAGS = [
+  // The young heap would grow to 64 MB, and keep dead buffers for as long as that takes to fill.
+  { name: 'semi-space-growth-factor', working: 1, staying: 1, usual: 2 },
   // V8 would collect a small old heap again and again, such as after every 12 MB of chunks.
   // A merge has a large heap, which V8 would let grow to four times its live data.
-  { name: 'heap-growing-percent', tuned: 300, merging: 50, usual: 0, lastV8: 14 },
+  { name: 'heap-growing-percent', merging: 50, working: 300, usual: 0 },
 ];
-let isTuned = false;
-let isMerging = false;
+/** The last major version that we have measured. V8 prints an error for a flag that it no longer has. */
+const LAST_V8 = 14;
+const STAYING_MS = 500;
+const UNTUNED = { merging: false, working: false, staying: false };
+let tuning = UNTUNED;
 
-function setTuned(tuned, merging = false) {
-  if (tuned === isTuned && merging === isMerging) return;
-  [isTuned, isMerging] = [tuned, merging];
+function tune(changes) {
+  if (Object.keys(changes).every((state) => changes[state] === tuning[state])) return;
+  tuning = { ...tuning, ...changes };
   setFlags();
 }
 
 function setFlags() {
-  for (const { name, tuned, merging, usual, lastV8 } of LONG_WORK_FLAGS) {
-    const value = (isMerging ? merging : undefined) ?? (isTuned ? tuned : usual);
-    if (Number.parseInt(process.versions.v8) <= lastV8)
-      require('node:v8').setFlagsFromString(`--${name}=${value}`);
+  if (Number.parseInt(process.versions.v8) > LAST_V8) return;
+  for (const flag of FLAGS) {
+    const state = Object.keys(tuning).find((each) => tuning[each] && each in flag) ?? 'usual';
+    require('node:v8').setFlagsFromString(`--${flag.name}=${flag[state]}`);
   }
 }
 
-function tuneAtLongWork() {
-  process.once('wn:long-work', () => setTuned(true));
-  process.on('wn:merging', (merging) => setTuned(isTuned, merging));
+function tuneWhenNeeded() {
+  setTimeout(() => tune({ staying: true }), STAYING_MS).unref();
+  process.once('wn:long-work', () => tune({ working: true }));
+  process.on('wn:merging', (merging) => tune({ merging }));
   // V8 sets the growth factor back to 2 when it makes the heap of a thread.
-  process.on('worker', (thread) => thread.once('online', () => isTuned && setFlags()));
+  process.on('worker', (thread) =>
+    thread.once('online', () => (tuning.working || tuning.staying) && setFlags()),
+  );
 }
 
 /** A code cache fits only the flags under which it was made. */
 function withDefaultFlags(work) {
-  const before = [isTuned, isMerging];
-  setTuned(false);
+  const before = tuning;
+  tune(UNTUNED);
   try {
     return work();
   } finally {
-    setTuned(...before);
+    tune(before);
   }
 }
 
@@ -102,9 +107,9 @@ async function withProgram(use) {
   const bundle = new Bundle(BUNDLE, path.join(DIST, CACHE_NAME));
   const userCache = bundle.hasCache ? undefined : attempt(() => userCacheFile(bundle));
   if (userCache !== undefined) bundle.openCache(userCache);
-  tuneAtLongWork();
+  tuneWhenNeeded();
   await use(bundle.load(0));
-  setTuned(false);
+  tune(UNTUNED);
   if (bundle.cacheMisses > 0 && userCache !== undefined) replaceCache(userCache, bundle);
 }
 

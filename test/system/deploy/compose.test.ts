@@ -142,12 +142,6 @@ describe('Dockerfile', () => {
     assert.match(health, /'\/healthz':/);
   });
 
-  it('limits the heap of Node.js as the anchor’s systemd unit does', () => {
-    const unit = readFileSync(join(ROOT, 'deploy/systemd/wn-anchor.service'), 'utf8');
-    const [, setting] = /^Environment=(NODE_OPTIONS=.+)$/m.exec(unit) ?? assert.fail(unit);
-    assert.ok(last('ENV').split(/\s+/).includes(setting));
-  });
-
   it('has in its context what it copies', () => {
     const ignore = readFileSync(join(ROOT, '.dockerignore'), 'utf8');
     for (const name of ['package.json', 'package-lock.json', '.npmrc', 'src', 'scripts', 'bin']) {
