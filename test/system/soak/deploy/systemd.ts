@@ -21,7 +21,16 @@ const PROGRAMS = {
 };
 const PACKAGES = [
   ...['systemd-sysv', 'dbus-user-session', 'libpam-systemd', 'polkitd'],
-  ...['openssh-server', 'sudo', 'procps', 'kmod', 'libstdc++6', 'nfs-kernel-server', 'bubblewrap'],
+  ...[
+    'openssh-server',
+    'sudo',
+    'procps',
+    'kmod',
+    'libstdc++6',
+    'libatomic1',
+    'nfs-kernel-server',
+    'bubblewrap',
+  ],
 ];
 const BOOT_MS_MAX = 30 * 60_000;
 const CONSOLE_CHARS = 4_000;
