@@ -14,6 +14,8 @@ import { dirname, join, relative } from 'node:path';
 import * as ts from 'typescript/ast';
 import { API } from 'typescript/sync';
 
+import { bundlePage } from './page.js';
+
 const ROOT = join(import.meta.dirname, '..');
 const { AmpersandAmpersandToken, BarBarToken, QuestionQuestionToken } = ts.SyntaxKind;
 const SHORT_CIRCUITS = [AmpersandAmpersandToken, BarBarToken, QuestionQuestionToken];
@@ -76,14 +78,15 @@ function marked(path: string, source: ts.SourceFile, branches: string[]): string
   return `import { hit$ } from '${from}';${pieces.join('')}${text.slice(insertions.at(-1)?.[0])}`;
 }
 
-/** Copies the checkout to `copy`, and returns the places of all branches. */
-function markedCopy(copy: string, hitsFile: string): string[] {
+/** Copies the checkout to `copy`, and returns the places of all branches, except in `unmarked`. */
+function markedCopy(copy: string, hitsFile: string, unmarked: object): string[] {
   const listing = execFileSync('git', ['ls-files', '-z'], { cwd: ROOT, encoding: 'utf8' });
   const branches: string[] = [];
   using compiler = new API();
   for (const path of listing.split('\0').slice(0, -1)) {
     fs.cpSync(join(ROOT, path), join(copy, path), { verbatimSymlinks: true });
     if (!/^src\/(?!board\/page\/).*(?<!\.d)\.ts$/.test(path)) continue;
+    if (path in unmarked) continue;
     using parsed = compiler.createSourceFileFromFile(join(ROOT, path));
     fs.writeFileSync(join(copy, path), marked(path, parsed.sourceFile, branches));
   }
@@ -97,7 +100,9 @@ function markedCopy(copy: string, hitsFile: string): string[] {
 const top = fs.mkdtempSync(join(tmpdir(), 'wn-coverage-'));
 fs.chmodSync(top, 0o755); // some tests run the program as another user
 const [copy, hitsFile] = [join(top, 'wn'), join(top, 'hits')];
-const branches = markedCopy(copy, hitsFile);
+// A browser can't record hits, and the board's page shares some modules with the program.
+const page = await bundlePage(join(top, 'page'));
+const branches = markedCopy(copy, hitsFile, page.inputs);
 const files = process.argv.slice(2);
 for (const args of files.length > 0 ? [files] : [[], ['--long'], ['--system']]) {
   spawnSync(process.execPath, ['scripts/test.mjs', ...args], { cwd: copy, stdio: 'inherit' });
