@@ -34,6 +34,10 @@ const QUEUE = 'pay the landlord|pay the grocer|pay the dentist|pay the baker|pay
 const QUEUED = '+pay the railway company|';
 const MATTER = '---|kind: menu|cook: Ann Smith|room: the large hall|guests: 40|season: winter|---|';
 const CONFIG = 'host = example.org|port = 80|workers = 4|timeout = 30|';
+const PARTY =
+  '# Party|Day: Saturday the ninth|Place: the large hall|Food: soup and bread|Music: Ben|';
+const withLine = (text, before, line) => text.replace(before, `${line}|${before}`);
+const PARKING = withLine(PARTY, 'Food', 'Parking: behind the hall, by the bins');
 
 const OLD_BUFFERS: readonly Case[] = [
   ['a word is changed', QUEUE, QUEUED, QUEUE.replace('grocer', 'butcher')],
@@ -46,6 +50,42 @@ const OLD_BUFFERS: readonly Case[] = [
     '# Rotate the keys of all hosts|One|Two, by Ben|',
   ],
   ['a deleted line is still there', QUEUE, QUEUE.slice(17), `${QUEUE}call Ann|`],
+  [
+    'both sides have added the same label at the end of a list',
+    PARTY,
+    '+To do: borrow forty chairs from the school|',
+    `${PARTY}To do: print a menu|`,
+  ],
+  [
+    'both sides have added the same label at the top of a list',
+    PARTY,
+    withLine(PARTY, 'Day', 'Update: the school lends us forty chairs'),
+    withLine(PARTY, 'Day', 'Update: menu is printed'),
+  ],
+  [
+    'both sides have added the same label at different places',
+    PARTY,
+    PARKING,
+    withLine(PARTY, 'Music', 'Parking: on Mill Road'),
+  ],
+  [
+    'both sides have added different labels at one place',
+    PARTY,
+    PARKING,
+    withLine(PARTY, 'Food', 'Dress: anything warm'),
+  ],
+  [
+    'both sides have added a label that the list repeats',
+    PARTY,
+    withLine(PARTY, 'Food', 'Place: or the garden, if it stays dry'),
+    withLine(PARTY, 'Food', 'Place: key is with Cy'),
+  ],
+  [
+    'it has the entry that arrived, and a line that was deleted',
+    PARTY,
+    PARKING.replace('Music: Ben|', ''),
+    withLine(PARTY, 'Food', 'Parking: on Mill Road'),
+  ],
 ];
 
 const MEANT: readonly Case[] = [
@@ -108,4 +148,9 @@ describe('tree/staleSave: a save that lacks what arrived', () => {
       assert.deepEqual(verdicts(each), [true, true, true]));
   for (const each of MEANT)
     it(`stands if it is ${each[0]}`, () => assert.deepEqual(verdicts(each), [false, false, false]));
+
+  it('stands if it rewrites an entry that arrived within a list, once there was time to read it', () => {
+    const saved = withLine(PARTY, 'Food', 'Parking: use Mill Road, or walk');
+    assert.deepEqual(verdicts(['', PARTY, PARKING, saved]), [true, false, false]);
+  });
 });

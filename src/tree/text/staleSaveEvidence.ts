@@ -23,6 +23,8 @@ const SENTENCE_END = /\n|(?<=[.!?…]) +|(?<=[。！？])/;
 const FULL_STOP = /[.!?…。！？]$/;
 /** The first word of each line. */
 const KEY = /^[ \t"'-]*\w[\w.-]*/gm;
+/** What a line of a note has before its colon, unless it is a heading. */
+const LABEL = /^[^#:]+(?=: )/;
 const WORD = /[\p{L}\p{N}]/u;
 
 /** A text as an editor may have opened it, as it was on disk, and as saved. */
@@ -82,6 +84,7 @@ export function nearestCandidate<T extends StaleSaveCandidate>(
     const { opened, current, saved } = compared[index]!;
     if (!lacksChange(opened, current, saved)) continue;
     if (isForPrograms && editsArrivedKey(compared[index]!)) continue;
+    if (rewritesArrivedEntries(candidates[index]!)) continue;
     const [ofOpened, ofCurrent] = [editSize(opened, saved), editSize(current, saved)];
     const takenBackMin = isRecent || isForPrograms ? 1 : TAKEN_BACK_MIN;
     const isShorter = ofCurrent.length - ofOpened.length >= takenBackMin;
@@ -156,6 +159,33 @@ function editsArrivedKey({ opened, current, saved }: ThreeTexts): boolean {
   const keysIn = (text: string): ReadonlySet<string> => new Set(text.match(KEY));
   const [before, after] = [keysIn(opened), keysIn(saved)];
   return [...keysIn(current)].some((key) => !before.has(key) && after.has(key));
+}
+
+/**
+ * Whether all that arrived are new entries within a list, such as "Parking: at the hall", and the save
+ * has each of them at its place, with another value. At either end of a list that proves nothing, because
+ * two people add the same date or the same next number there.
+ */
+function rewritesArrivedEntries({ whole, isForPrograms, isUnread }: StaleSaveCandidate): boolean {
+  if (isUnread || lackedChanges({ whole }).revived.length > 0) return false;
+  const keyOf = (line: string): string | undefined => line.match(isForPrograms ? KEY : LABEL)?.[0];
+  // The first line is a title or a table's header, so it is no entry.
+  const placeOf = (lines: readonly string[], at: number): string | null => {
+    const keys = at < 2 ? [] : lines.slice(at - 1, at + 2).map(keyOf);
+    return keys.length === 3 && !keys.includes(undefined) ? keys.join('\n') : null;
+  };
+  const linesOf = (text: string): readonly string[] => text.split('\n');
+  const [opened, current, saved] = [
+    linesOf(whole.opened),
+    linesOf(whole.current),
+    linesOf(whole.saved),
+  ];
+  const [knownLines, knownKeys] = [new Set(opened), new Set(opened.map(keyOf))];
+  const arrived = current.flatMap((line, at) => (knownLines.has(line) ? [] : at));
+  if (arrived.length === 0 || arrived.some((at) => knownKeys.has(keyOf(current[at]!))))
+    return false;
+  const savedPlaces = new Set(saved.flatMap((_, at) => placeOf(saved, at) ?? []));
+  return arrived.every((at) => savedPlaces.has(placeOf(current, at) ?? ''));
 }
 
 function holdsArrivedText({ opened, current, saved }: ThreeTexts): boolean {
@@ -270,5 +300,6 @@ function editSize(before: string, after: string): { deleted: number; length: num
 export function keepsNoArrival(candidate: StaleSaveCandidate): boolean {
   const { whole, isRecent } = candidate;
   const isTyped = sentencesMissingIn(whole.opened, whole.saved).length > 0;
-  return isRecent && isTyped && !holdsArrivedText(whole) && isSameDocument(candidate);
+  if (!isRecent || !isTyped || holdsArrivedText(whole)) return false;
+  return isSameDocument(candidate) && !rewritesArrivedEntries(candidate);
 }
