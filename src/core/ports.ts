@@ -133,7 +133,7 @@ export interface Deflate {
    * the stream, and for a result over `sizeMax`, which it never allocates.
    */
   inflateRaw(bytes: Uint8Array, sizeMax: number): Uint8Array | null;
-  /** For up to 256 KiB, which takes a few milliseconds. `fast` is for what isn't stored. */
+  /** For up to 256 KiB, which takes a few milliseconds. `fast` takes a third of the time. */
   brotli(bytes: Uint8Array, effort?: 'fast'): Uint8Array;
   /** Null for a malformed stream, and for a result over `sizeMax`. */
   unbrotli(bytes: Uint8Array, sizeMax: number, likelyBytes: number): Uint8Array | null;

@@ -103,6 +103,24 @@ describe('versions of a file', function () {
     assertReadable(ann, versions);
   });
 
+  it('have shorter chains the more they change, so that a read decodes at most three times a whole one', async () => {
+    for (const share of [0.05, 0.2, 0.6, 1.2]) {
+      const { first: ann } = await World.begin(1, 1);
+      const { blobs } = ann.replica;
+      const data = new Export(1, 40_000);
+      const versions = [await commit(ann, data.bytes)];
+      const whole = blobs.storedSizeOf(chunksOf(versions[0]!)[0]!);
+      const bytesRead = (hash) =>
+        blobs.chains
+          .basesOf(findPackedChunk(ann.replica.tables, hash))
+          .reduce((sum, base) => sum + bytesRead(base), blobs.storedSizeOf(hash));
+      while (versions.length < 30) versions.push(await commit(ann, data.change(share)));
+      const most = Math.max(...versions.flatMap(chunksOf).map(bytesRead));
+      assert.ok(most > whole && most < 3.2 * whole, `${most} of ${whole} bytes at ${share}`);
+      assertReadable(ann, versions);
+    }
+  });
+
   it('find their bases after an insertion, a deletion and a move, each with edits', async () => {
     const { first: ann } = await World.begin(2, 1);
     const data = new Export(2, 3_000_000);

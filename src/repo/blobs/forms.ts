@@ -49,15 +49,15 @@ export class FormCodec {
   ) {}
 
   /** The chunk in a form without bases, or as it is if that saves too little. */
-  whole({ hash, bytes }: Chunk): Chunk {
+  whole({ hash, bytes }: Chunk, effort?: 'fast'): Chunk {
     const isWorthTrying = bytes.length >= COMPRESSED_BYTES_MIN && !looksRandom(bytes);
-    const form = isWorthTrying ? this.encode(bytes.length, [], bytes) : bytes;
+    const form = isWorthTrying ? this.encode(bytes.length, [], bytes, effort) : bytes;
     const isSmaller = form.length < SIZE_SHARE_MAX * bytes.length;
     return isSmaller ? { hash, bytes: form, isForm: true } : { hash, bytes };
   }
 
-  encode(size: number, bases: readonly string[], plain: Uint8Array): Uint8Array {
-    const stream = plain.length < COMPRESSED_BYTES_MIN ? plain : this.deflate.brotli(plain);
+  encode(size: number, bases: readonly string[], plain: Uint8Array, effort?: 'fast'): Uint8Array {
+    const stream = plain.length < COMPRESSED_BYTES_MIN ? plain : this.deflate.brotli(plain, effort);
     const isCompressed = stream.length < SIZE_SHARE_MAX * plain.length;
     const head = Buffer.alloc(HEAD_BYTES, bases.length + (isCompressed ? IS_COMPRESSED : 0));
     head.writeUIntLE(size, 0, 3);

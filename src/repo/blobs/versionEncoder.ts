@@ -19,8 +19,18 @@ const RETRY_EVERY = 32;
 const SEARCHED_PER_FAILURE = 16;
 /** A delta must take at most this share of the whole chunk's form, since it is slower to read. */
 const SIZE_SHARE_MAX = 0.9;
+/**
+ * Each read and each commit decodes all deltas of a chain. So together they may take only this many
+ * times the whole chunk's form, and a file that changes much has short chains.
+ */
+const CHAIN_SIZE_MAX = 2;
 /** A chunk that overlaps the place by less than this isn't offered. */
 const OVERLAP_BYTES_MIN = 256;
+/**
+ * New files up to this size come by the thousand, where the usual effort would add a fifth to the time of
+ * their commit. With less effort they take an eighth more room.
+ */
+const QUICK_FILE_BYTES_MAX = 256 * 1024;
 
 interface EarlierChunk {
   readonly hash: string;
@@ -70,6 +80,8 @@ export class VersionEncoder {
   /** `start` is the chunk's place in the content. */
   encode(chunk: Chunk, start: number): Chunk {
     if (!this.mayStoreForms) return chunk;
+    if (this.earlier.length === 0 && this.size <= QUICK_FILE_BYTES_MAX)
+      return this.store.forms.whole(chunk, 'fast');
     const delta = this.mayBeDelta(chunk) ? this.findDelta(chunk, start) : null;
     this.failures = delta === null ? this.failures + 1 : 0;
     if (delta !== null) {
@@ -147,19 +159,27 @@ export function formForPeerOn(store: ChunkStore, chunk: Chunk, bases: readonly s
 function smallestForm(store: ChunkStore, chunk: Chunk, delta: DeltaOnBases | null): Chunk {
   const bases = delta === null ? [] : basesOf(delta);
   const deltas = bases.reduce((sum, base) => sum + store.deltasOf(base)!, 1);
-  if (deltas <= DELTAS_MAX) return smallerThanWhole(store, chunk, delta);
+  if (deltas <= DELTAS_MAX) return smallerThanWhole(store, chunk, delta, deltas);
   // A full chain begins again at its start, which takes fewer bytes than a whole chunk.
   return smallerThanWhole(store, chunk, deltaOn(store, chunk, store.chains.endsOf(bases)));
 }
 
-function smallerThanWhole(store: ChunkStore, chunk: Chunk, delta: DeltaOnBases | null): Chunk {
+/** `deltas` is the length that the chain would have. Its other deltas are taken to be as large as this one. */
+function smallerThanWhole(
+  store: ChunkStore,
+  chunk: Chunk,
+  delta: DeltaOnBases | null,
+  deltas = 1,
+): Chunk {
   if (delta === null) return store.forms.whole(chunk);
   const { hash, bytes } = chunk;
   const form = store.forms.encode(bytes.length, basesOf(delta), delta.bytes);
+  const chainBytes = deltas * form.length;
   // Compressing takes most of the time, and can't win against a small delta.
-  const isSmall = delta.copiedBytes > bytes.length / 2;
+  const isSmall = delta.copiedBytes > bytes.length / 2 && chainBytes <= bytes.length / 2;
   const whole = isSmall ? chunk : store.forms.whole(chunk);
-  const isBetter = form.length <= SIZE_SHARE_MAX * whole.bytes.length;
+  const { length } = whole.bytes;
+  const isBetter = form.length <= SIZE_SHARE_MAX * length && chainBytes <= CHAIN_SIZE_MAX * length;
   return isBetter ? { hash, bytes: form, isForm: true } : whole;
 }
 
