@@ -382,7 +382,7 @@ class Drive {
         const sent = compresses ? compressFrame(this.store.deflate, frame) : frame;
         await this.channel.send(sent);
         this.count(sent);
-        this.options.onSent?.(frame.byteLength);
+        this.options.onSent?.(sent.byteLength);
         const type = peekMessageType(frame);
         // Reports must not put off the heartbeat, which also says that this side is up to date.
         if (type !== 'reports') this.lastSentMs = this.ports.clock.monotonicMs();

@@ -1,9 +1,5 @@
 /** Exchanges commits with a `wn` on another machine, over any connection that leads to it. */
-import { overrideChannel } from '../../core/channels.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import type { SecureChannel } from '../../core/ports.js';
-import { escapeTerminal } from '../../core/text/escapeTerminal.js';
-import type { Context } from '../workspace/context.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import { waitAtMost } from '../../core/retry.js';
 import type { Connection } from '../../node/net/connection.js';
@@ -18,23 +14,6 @@ import { gapOfLag } from './gaps.js';
 import { hasOnlyAnchorRights } from './anchorRights.js';
 import { noteReportedTo, reportsOfCopy } from './sessionReports.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
-
-/** The peer asks for chunks as it goes, so the total isn't known. */
-function showingSentBytes(
-  channel: SecureChannel,
-  { progress }: Context,
-  remote: Remote,
-): SecureChannel {
-  if (progress === undefined) return channel;
-  const label = `sending to ${escapeTerminal(remote.name)}:`;
-  let bytes = 0;
-  return overrideChannel(channel, {
-    send: (frame) => {
-      progress.showBytes?.(label, (bytes += frame.byteLength));
-      return channel.send(frame);
-    },
-  });
-}
 
 export async function exchangeOverStream(
   exchange: ExchangeContext,
@@ -54,7 +33,7 @@ export async function exchangeOverStream(
   const report = await shared.read(() =>
     runSync(
       store,
-      shared.channel(showingSentBytes(channel, context, remote)),
+      shared.channel(channel),
       { clock, rng },
       {
         mode,

@@ -106,7 +106,7 @@ describe('screens of the built program at 80 columns', function () {
   it('a long transfer', async () => {
     terminal!.run('desk', 'head -c 20000000 /dev/urandom > film.mp4; wn commit -m film');
     const push = start('desk', 'wn push origin');
-    await push.printed(/sending to origin: [\d.]+ [KM]B/);
+    await push.printed(/sending: [\d.]+ [KM]B/);
     await push.ended;
     const pull = start('lap', 'wn -C ~/notes pull');
     await pull.printed(/receiving files: [\d.]+ [KM]B/);
