@@ -1,15 +1,25 @@
 /** Releases a build tag after tag, and takes it back if a step fails (docs/design/deploy.md). */
 import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { shortStateId } from '../../core/text/tagName.js';
+import type { TagState } from '../../repo/tags/api.js';
+import { changedPaths, changesFile } from '../../tree/history/changedPaths.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+import { openState } from '../../tree/text/taggedFiles.js';
 import { capForTags } from '../history/moveTag.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { GuardedCommand } from '../workspace/guardedCommand.js';
 import type { Repository } from '../workspace/repository.js';
 import { planRelease, requireCommitted, type ReleaseOrder, type ReleasePlan } from './content.js';
-import { Deployment, type DeployOptions, type DeployResult } from './deployment.js';
-import { finishTagOf } from '../../tree/follow/moveRecord.js';
+import {
+  Deployment,
+  PATHS_NAMED_MAX,
+  type DeployOptions,
+  type DeployResult,
+} from './deployment.js';
+import { finishTagOf, foldersOfRelease, LOCK_FILE } from '../../tree/follow/moveRecord.js';
 import type { GoodRelease } from './releases.js';
 import { requireServers } from './servers.js';
 
@@ -55,11 +65,8 @@ async function takeLeftoversBack(deployment: Deployment, replaced?: string): Pro
   deployment.moved.clear();
 }
 
-async function ship(
-  deployment: Deployment,
-  { name, startTest }: ReleaseOrder,
-  plan: ReleasePlan,
-): Promise<void> {
+async function ship(deployment: Deployment, order: ReleaseOrder, plan: ReleasePlan): Promise<void> {
+  const { name, startTest } = order;
   const { turn, releases, run, options } = deployment;
   const { tags } = options;
   const state = await plan.makeState();
@@ -73,6 +80,7 @@ async function ship(
   } as const;
   for (const tag of tags) {
     turn.requireGoingOn();
+    await nameChangesOfStage(deployment, tag, state, [...foldersOfRelease(release), ...order.with]);
     await deployment.move(tag, state, `build ${name}`, release);
     await deployment.report(`moved ${tag} to build ${name} (${shortStateId(showId(state.id))})`);
     const failure = await deployment.waitFor(tag, true);
@@ -90,6 +98,26 @@ async function ship(
     state,
     `build ${name} has passed`,
     finish,
+  );
+}
+
+/** All tags of a run get one state. So a canary loses what only it had, such as another folder's build. */
+async function nameChangesOfStage(
+  deployment: Deployment,
+  tag: string,
+  state: TagState,
+  named: readonly string[],
+): Promise<void> {
+  const { replica, releases } = deployment;
+  const [had, base] = [releases.newestMove(tag)?.state, releases.lastGood()?.move.state];
+  if (tag === releases.production || !had || !base || had.id === base.id) return;
+  const paths = changedPaths(openState(replica, had), openState(replica, state))
+    .filter(changesFile)
+    .map(({ path }) => path)
+    .filter((path) => !matchesPathFilter(path, [LOCK_FILE, ...named]));
+  if (paths.length === 0) return;
+  await deployment.warn(
+    `${tag} gets the same files as ${releases.production}, which also changes there: ${firstFew(paths, PATHS_NAMED_MAX)}`,
   );
 }
 

@@ -68,12 +68,22 @@ export function undoBuild(
       for (const shipped of folders) await deployment.returnFolder(shipped, before);
       if (first === undefined || !left) return;
       const { replica } = deployment;
-      const now = openState(replica, 'id' in first[1] ? first[1] : first[1].move.state);
-      for (const folder of paths.filter((each) => !now.view.children(each)?.length))
-        await deployment.warn(
-          `warning: ${labelOfRelease(before)} has no files in ${folder}, so the servers now have none`,
+      const states = [...steps].map(([tag, step]) => ({
+        tag,
+        state: openState(replica, 'id' in step ? step : step.move.state),
+      }));
+      for (const folder of paths) {
+        const tags = states.flatMap(({ tag, state }) =>
+          state.view.children(folder)?.length ? [] : tag,
         );
-      const lost = changedPaths(openState(replica, left), now);
+        if (tags[0] !== first[0]) continue;
+        const servers =
+          tags.length === steps.size ? 'the servers' : `the servers of ${namesInProse(tags)}`;
+        await deployment.warn(
+          `warning: ${labelOfRelease(before)} has no files in ${folder}, so ${servers} now have none`,
+        );
+      }
+      const lost = changedPaths(openState(replica, left), states[0]!.state);
       await deployment.nameOtherChanges(lost, paths, 'the servers also lose changes');
     })().catch(rethrowIfBug);
     const isBack = (tag: string): boolean => {
