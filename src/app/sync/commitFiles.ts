@@ -72,7 +72,8 @@ export async function commitFiles(
   const saved = message && !request.strong ? undescribedFiles(repository, under) : [];
   const committed = await commitUnlessBranchSwitched(repository, options, committer);
   const { commit } = committed;
-  if (message && commit === null) await recordLateMessage(context, repository, message, saved);
+  if (message && commit === null)
+    await recordLateMessage(context, repository, message, saved, committed);
   const clashing =
     commit === null
       ? []

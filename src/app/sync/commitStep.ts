@@ -143,6 +143,6 @@ async function commitAll(
     committer,
   );
   if (message && committed.commit === null && !isScheduled)
-    await recordLateMessage(context, repository, message, justSavedFiles(repository));
+    await recordLateMessage(context, repository, message, justSavedFiles(repository), committed);
   return committed;
 }

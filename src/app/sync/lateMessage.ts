@@ -4,6 +4,7 @@
  */
 import { isDeviceRefused } from '../../core/retry.js';
 import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
+import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { savedFilesBelow } from '../strong/openSaves.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { notice, type Context } from '../workspace/context.js';
@@ -30,13 +31,19 @@ export function justSavedFiles({ replica }: Repository): readonly string[] {
   return recent.map(({ path }) => path).sort();
 }
 
-/** Does nothing without `paths`. The caller's result stays that of a commit without changes. */
+/**
+ * Does nothing without `described`, or if the commit has left those files out: the message is then about
+ * an edit that isn't committed. The caller's result stays that of a commit without changes.
+ */
 export async function recordLateMessage(
   context: Context,
   { own }: Repository,
   message: string,
-  paths: readonly string[],
+  described: readonly string[],
+  { refused }: Pick<CommitOutcome, 'refused'>,
 ): Promise<void> {
+  const leftOut = new Set(refused.map(({ path }) => path));
+  const paths = described.filter((path) => !leftOut.has(path));
   if (paths.length === 0) return;
   const saved = `wn has already committed your changes of ${firstFew(paths)} by itself`;
   try {
