@@ -6,7 +6,7 @@ import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { FOLDER_MODE } from '../../node/disk/durable.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
-import { frontierAtTime } from '../../repo/history/api.js';
+import { frontierAtTime, withoutHalfChanges } from '../../repo/history/api.js';
 import {
   gitDateOf,
   Replay,
@@ -132,7 +132,7 @@ class FastImportScript {
     for (const [index, { time, strong, signature, message }] of steps.entries()) {
       await replica.progress.step('exporting', index, steps.length);
       while ((waiting.at(-1)?.time ?? time) < time) yield* this.commandsForTag(waiting.pop()!.tag);
-      const frontier = frontierAtTime(replica.history, time);
+      const frontier = withoutHalfChanges(replica.history, frontierAtTime(replica.history, time));
       const { state, changed } = replay.goTo({ frontier, time, strong });
       const changes = this.changesTo(state, this.files, changed);
       if (changes.length === 0) continue;

@@ -13,8 +13,8 @@ import { shortCommitId } from '../../tree/history/undoMessage.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { firstFew } from '../../core/text/firstFew.js';
+import { listedCommits } from '../results/listedCommits.js';
 import { resolveRevision } from '../results/revision.js';
-import { openTimeline } from '../results/timeline.js';
 import type { Repository } from '../workspace/repository.js';
 import { matcherOf, type DeletedFiles, type RestoreTarget } from './deletedFiles.js';
 import { timeOfDeletion } from './pastFiles.js';
@@ -102,9 +102,10 @@ async function revisionBeforeLastEdit(
   target: RestoreTarget,
 ): Promise<string | null> {
   const matches = matcherOf(target);
-  const [, previous] = openTimeline(replica, {
+  const [, previous] = listedCommits(replica, {
     path: target.isPattern ? matches : target.path,
-  }).commits;
+    foldsRuns: true,
+  });
   if (previous === undefined) return null;
   const id = 'at' in previous ? previous.request : replica.history.record(previous)?.id;
   const revision = shortCommitId(id ?? '');

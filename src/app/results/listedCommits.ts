@@ -1,7 +1,7 @@
 /** The commits that `wn log` lists for people. `HEAD` is the first of them, and `HEAD~N` counts them. */
 import { stampTime } from '../../core/model/hlc.js';
 import type { Op } from '../../core/model/op.js';
-import { includes, type CommitRef } from '../../repo/history/api.js';
+import { includes, withoutHalfChanges, type CommitRef } from '../../repo/history/api.js';
 import { combineByPath, momentOfCommit, strongIndexAt, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isMemberDecision } from '../../repo/strong/api.js';
@@ -97,7 +97,8 @@ export function listedCommitBack(
     // The list is sorted by time, so a slow clock can put a commit below an entry that it needs.
     const needed = 'at' in commit ? commit.index : momentOfCommit(replica, commit).strongIndex;
     const upToCommit = (part: Moment): Moment => {
-      const frontier = new Map(frontierBeforeStamp(replica.history, part.frontier, at));
+      const older = frontierBeforeStamp(replica.history, part.frontier, at);
+      const frontier = new Map(withoutHalfChanges(replica.history, older));
       if (!('at' in commit) && includes(part.frontier, commit))
         frontier.set(commit.log, commit.seq);
       const strongIndex = Math.min(Math.max(index, needed), strongIndexAt(replica, part));

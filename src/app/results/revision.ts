@@ -19,6 +19,7 @@ import {
   frontierNow,
   isIdPrefix,
   requireUnambiguousMatch,
+  withoutHalfChanges,
   type CommitRef,
 } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -319,11 +320,20 @@ function atTime(replica: Replica, time: Hlc, text: string): Revision {
   const frontier = STAMP.test(text)
     ? frontierAtTime(replica.history, time)
     : frontierAtShownTime(replica, time);
-  return { frontier, commit: null, time, strong: null };
+  return {
+    frontier: withoutHalfChanges(replica.history, frontier),
+    commit: null,
+    time,
+    strong: null,
+  };
 }
 
+/** A part of a large change has the files of the whole change, since its own would be cut off. */
 function atCommit(replica: Replica, commit: TimelineCommit): Revision {
-  return revisionOf(momentOfCommit(replica, commit), commit);
+  const { history } = replica;
+  const parts = 'at' in commit ? [] : commitsOfChange(history, commit);
+  const last = parts.findLast((part) => history.record(part) !== null) ?? commit;
+  return revisionOf(momentOfCommit(replica, last), commit);
 }
 
 function revisionOf(moment: Moment, named: TimelineCommit | null): Revision {

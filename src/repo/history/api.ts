@@ -1,6 +1,11 @@
 /** What other layers may use of commits and frontiers. */
 export { AUTOSAVE_MESSAGE } from './autosave.js';
-export { belongToSameChange, commitsInRange, commitsOfChange } from './change.js';
+export {
+  belongToSameChange,
+  commitsInRange,
+  commitsOfChange,
+  withoutHalfChanges,
+} from './change.js';
 export { depsOfChange } from './chooseDeps.js';
 export {
   commitOfStamp,

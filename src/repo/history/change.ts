@@ -1,6 +1,7 @@
 /**
  * One change may consist of several commits. All but the last have the kind `part` (docs/design/format.md).
  */
+import type { Frontier } from './frontier.js';
 import type { CommitRef, History } from './history.js';
 
 type Records = Pick<History, 'record'>;
@@ -13,6 +14,18 @@ export function commitsOfChange(history: Records, { log, seq }: CommitRef): read
   while (isPart(first - 1)) first -= 1;
   while (isPart(last)) last += 1;
   return commitsInRange({ log, first, last });
+}
+
+/** Leaves out each change of which the frontier has only the first parts. Those give half of a file. */
+export function withoutHalfChanges(history: Records, frontier: Frontier): Frontier {
+  const whole = new Map(frontier);
+  for (const [log, seq] of frontier) {
+    if (history.record({ log, seq })?.part !== true) continue;
+    const before = commitsOfChange(history, { log, seq })[0]!.seq - 1;
+    if (history.record({ log, seq: before }) === null) whole.delete(log);
+    else whole.set(log, before);
+  }
+  return whole;
 }
 
 /** Oldest first. */
