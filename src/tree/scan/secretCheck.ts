@@ -98,8 +98,8 @@ export class SecretCheck {
 
   /** The first secret that the name or the content adds to the history. */
   inContent(file: CheckedFile, earlier?: EarlierVersions): LikelySecret | null {
+    if (this.isAllowed(file.path)) return null;
     const added = secretsAddedTo(file, earlier, this.wasRefused);
-    if (added.length === 0 || this.isAllowed(file.path)) return null;
     const isNew = ({ text }: LikelySecret): boolean =>
       text === undefined || !(this.committedSecrets ??= this.searchCommitted()).has(text);
     return added.find(isNew) ?? null;
