@@ -1,6 +1,7 @@
 /** The folders of files that the benchmarks commit. */
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { secretsIn } from '../src/tree/scan/fileSecrets.js';
 
 export const REAL_FILES = 5_800;
 const REAL_FILE_BYTES_MAX = 128_000;
@@ -48,6 +49,11 @@ export function copyRealTree(to: string, count = REAL_FILES): number {
     .sort()
     .map((path) => ({ path, stat: fs.lstatSync(join(from, path)) }))
     .filter(({ stat }) => stat.isFile() && stat.size <= REAL_FILE_BYTES_MAX)
+    // A commit would leave out the keys that packages have for their tests.
+    .filter(
+      ({ path }) =>
+        secretsIn({ path, pieces: () => [fs.readFileSync(join(from, path))] }).length === 0,
+    )
     .slice(0, count);
   for (const { path } of files) {
     // `wn` leaves out folders named `node_modules`.
