@@ -8,6 +8,7 @@ import { systemSoaks } from './systems.js';
 
 export function allSoaks(isShort: boolean): ReadonlyMap<string, Soak> {
   const size: Size = (whole, short) => (isShort ? short : whole);
-  const lists = [systemSoaks, suiteSoaks, processSoaks, simulationSoaks, plantedBugSoaks];
+  // The suites take both cores, so they come late. Beside them, `systemd` would miss its time limit.
+  const lists = [systemSoaks, processSoaks, suiteSoaks, simulationSoaks, plantedBugSoaks];
   return new Map(lists.flatMap((soaksOf) => Object.entries(soaksOf(size))));
 }
