@@ -21,7 +21,8 @@ describe('tree/secrets: renewed keys', () => {
   it('share one reading of the refused secrets', () => {
     const read: string[] = [];
     const storage = { readSync: (path: string) => (read.push(path), null) };
-    const check = new SecretCheck({ settings: { ports: { storage } }, committed: null });
+    const settings = { config: { settings: {} }, ports: { storage } };
+    const check = new SecretCheck({ settings, committed: null });
     const withKey = (number: number) => ({
       path: 'a.conf',
       pieces: () => [Buffer.from(join('npm', '_', WORD, `${number}\n`))],
