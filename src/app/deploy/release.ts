@@ -1,5 +1,5 @@
 /** Releases a build tag after tag, and takes it back if a step fails (docs/design/deploy.md). */
-import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
+import { hasCode, orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { shortStateId } from '../../core/text/tagName.js';
@@ -111,7 +111,10 @@ async function nameChangesOfStage(
   const { replica, releases } = deployment;
   const [had, base] = [releases.newestMove(tag)?.state, releases.lastGood()?.move.state];
   if (tag === releases.production || !had || !base || had.id === base.id) return;
-  const paths = changedPaths(openState(replica, had), openState(replica, state))
+  // A state that can't be opened, as after a recovery, must not stop the release that replaces it.
+  const before = orNull(() => openState(replica, had));
+  if (before === null) return;
+  const paths = changedPaths(before, openState(replica, state))
     .filter(changesFile)
     .map(({ path }) => path)
     .filter((path) => !matchesPathFilter(path, [LOCK_FILE, ...named]));
