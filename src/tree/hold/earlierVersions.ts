@@ -5,7 +5,7 @@
 import { stampTime, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
-import { commitsOfChange, frontierAtTime, includes } from '../../repo/history/api.js';
+import { frontierAtTime, includes, withoutHalfChanges } from '../../repo/history/api.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { stateAtMomentSync, type StateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -79,13 +79,8 @@ function lastTimeBefore(replica: Replica, dispute: Dispute): Hlc {
   }
 }
 
-/** A large change has several commits. It counts only if all of them are from before that time. */
 function stateAtTime(replica: Replica, time: Hlc): StateAtMoment {
-  const frontier = new Map(frontierAtTime(replica.history, time));
-  for (const [log, seq] of frontier) {
-    const parts = commitsOfChange(replica.history, { log, seq });
-    if (parts.at(-1)!.seq > seq) frontier.set(log, parts[0]!.seq - 1);
-  }
+  const frontier = withoutHalfChanges(replica.history, frontierAtTime(replica.history, time));
   return stateAtMomentSync(replica, { frontier, time, strong: null });
 }
 
