@@ -27,7 +27,7 @@ const CHAIN_SIZE_MAX = 2;
 /** A chunk that overlaps the place by less than this isn't offered. */
 const OVERLAP_BYTES_MIN = 256;
 /**
- * New files up to this size come by the thousand, where the usual effort would add a fifth to the time of
+ * New files up to this size come by the thousand, where the usual effort would add a tenth to the time of
  * their commit. With less effort they take an eighth more room.
  */
 const QUICK_FILE_BYTES_MAX = 256 * 1024;
