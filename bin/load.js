@@ -30,19 +30,20 @@ const USER_CACHE_KEPT_MS = 30 * 24 * 3_600_000;
 
 /**
  * V8's flags, each with its default and its values for a merge, for other long work such as an import,
- * and for a process that stays, such as an anchor. The first of those that applies counts.
+ * for an endless command such as an anchor, and for any other process that stays for a while. The first
+ * of those that applies counts.
  */
 const FLAGS = [
   // The young heap would grow to 64 MB, and keep dead buffers for as long as that takes to fill.
-  { name: 'semi-space-growth-factor', working: 1, staying: 1, usual: 2 },
+  { name: 'semi-space-growth-factor', working: 1, endless: 1, staying: 1, usual: 2 },
   // V8 would collect a small old heap again and again, such as after every 12 MB of chunks.
-  // A merge has a large heap, which V8 would let grow to four times its live data.
-  { name: 'heap-growing-percent', merging: 50, working: 300, usual: 0 },
+  // The heap of a merge or of an endless command would grow to four times its live data.
+  { name: 'heap-growing-percent', merging: 50, working: 300, endless: 50, usual: 0 },
 ];
 /** The last major version that we have measured. V8 prints an error for a flag that it no longer has. */
 const LAST_V8 = 14;
 const STAYING_MS = 500;
-const UNTUNED = { merging: false, working: false, staying: false };
+const UNTUNED = { merging: false, working: false, endless: false, staying: false };
 let tuning = UNTUNED;
 
 function tune(changes) {
@@ -60,12 +61,16 @@ function setFlags() {
 }
 
 function tuneWhenNeeded() {
-  setTimeout(() => tune({ staying: true }), STAYING_MS).unref();
+  setTimeout(() => {
+    tune({ staying: true });
+    pages.resize(0);
+  }, STAYING_MS).unref();
   process.once('wn:long-work', () => tune({ working: true }));
+  process.once('wn:endless', () => tune({ endless: true }));
   process.on('wn:merging', (merging) => tune({ merging }));
   // V8 sets the growth factor back to 2 when it makes the heap of a thread.
   process.on('worker', (thread) =>
-    thread.once('online', () => (tuning.working || tuning.staying) && setFlags()),
+    thread.once('online', () => Object.values(tuning).includes(true) && setFlags()),
   );
 }
 
@@ -124,8 +129,11 @@ function pack(parts) {
   return Buffer.concat([Buffer.from(`//${digits.join('')}\n`), ...parts]);
 }
 
-/** Reused for all reads, because new pages of memory cost more than reading into them. */
-let buffer = Buffer.allocUnsafeSlow(4 * 1024 * 1024);
+/**
+ * Reused for all reads, because new pages of memory cost more than reading into them. A process that
+ * stays gives them back after its start.
+ */
+const pages = new ArrayBuffer(0, { maxByteLength: 16 ** OFFSET_DIGITS });
 
 /** Reads a file that `pack` made. It stays open, so an upgrade can't change a running program. */
 class PackedFile {
@@ -166,9 +174,9 @@ class PackedFile {
 
   #readRange(start, length) {
     if (!(length > 0)) return Buffer.alloc(0);
-    if (length > buffer.length) buffer = Buffer.allocUnsafeSlow(length);
-    const read = fs.readSync(this.#fd, buffer, 0, length, start);
-    return buffer.subarray(0, read === length ? length : 0);
+    if (length > pages.byteLength) pages.resize(length);
+    const buffer = Buffer.from(pages, 0, length);
+    return fs.readSync(this.#fd, buffer, 0, length, start) === length ? buffer : Buffer.alloc(0);
   }
 }
 
