@@ -36,7 +36,7 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
     'wn close --status review',
   ];
   static override readonly reports = true;
-  static override readonly result = '{path, status, unsent?, refused?: [{path, why}]}';
+  static override readonly result = '{path, status, unsent?, refused?: [{path, reason, why}]}';
 
   protected async execute(): Promise<Outcome<TaskClosed>> {
     const { context, flags } = this;

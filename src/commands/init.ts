@@ -27,10 +27,10 @@ import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { sizeText } from '../core/text/sizes.js';
 import { elsewhere, shell, wn } from '../core/hints/commandLine.js';
 import { pointHintsAt } from '../app/workspace/invocation.js';
-import type { SkippedPath } from '../tree/paths/names.js';
 import type { PackageFolder } from '../tree/scan/packageFolders.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 import { commandName } from '../core/hints/commandName.js';
+import type { HeldPath } from '../tree/paths/holds.js';
 
 interface InitResult extends PreparedFolder {
   readonly workspace: string;
@@ -39,7 +39,7 @@ interface InitResult extends PreparedFolder {
   readonly path: string;
   /** Files that the first commit would include. */
   readonly tracked: { readonly files: number; readonly bytes: number };
-  readonly refused: readonly SkippedPath[];
+  readonly refused: readonly HeldPath[];
   /** `refused`, and all else that the first commit would leave out. Absent if there is nothing. */
   readonly leftOut?: readonly PathOutsideCommit[];
   /** Folders with installed packages or caches, which the first commit would take. Absent if none. */

@@ -51,11 +51,12 @@ import { yesToUndoFlag } from '../cli/options/deletionFlags.js';
 import { renderDiscarded, renderUnchanged, type DiscardedChanges } from '../cli/render/restored.js';
 import { laterEntries } from '../tree/history/laterFiles.js';
 import { withRenamesFollowed } from '../tree/paths/followRenames.js';
-import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../tree/paths/names.js';
+import { isBelowAnyFolder, matchesPathFilter } from '../tree/paths/names.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 import { mayHaveOtherSpelling } from '../core/text/nameKey.js';
 import { pathInside, resolveTyped } from '../node/disk/nativePaths.js';
 import { checkCanDiscard } from '../tree/history/restoreDrafts.js';
+import { heldPath, type HeldPath } from '../tree/paths/holds.js';
 
 /** Git's name for the whole workspace, from any of its folders. */
 const TOP = ':/';
@@ -345,7 +346,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
       if (moved.length === 0) continue;
       if (this.flags.strong) {
         const why = say`its folder was renamed since; to bring it back by an ordinary commit: ${wn('restore', [asTyped('PATH')])}`;
-        outcomes.push(withoutCommit(moved.map(({ path }) => ({ path, why }))));
+        outcomes.push(withoutCommit(moved.map(({ path }) => heldPath('not_restored', path, why))));
         continue;
       }
       const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
@@ -378,8 +379,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     }
     const later = new Set(patterns.flatMap(({ path }) => filesMatching(replica.view, path)));
     const why = say`it was made later; to delete it: ${wn('rm', [asTyped('PATH')])}`;
-    const left: SkippedPath[] = [...later].flatMap((path) =>
-      isExact && view.entry(path) === null ? { path, why } : [],
+    const left: HeldPath[] = [...later].flatMap((path) =>
+      isExact && view.entry(path) === null ? heldPath('not_restored', path, why) : [],
     );
     // Also checks all paths, so that a misspelled one changes nothing.
     await this.fetchOldVersions(repository, paths, old);
@@ -545,7 +546,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     ];
     const makeTarget = this.targetMaker(repository, folder);
     for (const each of groups) await this.fetchOldVersions(repository, each.paths, each.moment);
-    const left: SkippedPath[] = [];
+    const left: HeldPath[] = [];
     for (const each of groups) {
       const past = await stateAtMoment(replica, each.moment);
       left.push(...writePastTo(makeTarget, { past, present: replica }, each.paths));

@@ -257,8 +257,6 @@ export interface Advice {
   readonly repair?: UserText;
   /** Present if the cause ends when another program is done with a file. */
   readonly isInUse?: true;
-  /** Present if a change waits for the group: it needs a strong commit, is in a pending one, or has lost a race. */
-  readonly cause?: 'strong' | 'pending' | 'race';
 }
 
 export type AdviceWithRepair = Advice & { readonly repair: UserText };
@@ -275,7 +273,7 @@ class AdviceText extends Phrase {
 }
 
 export function adviceText(advice: Advice): UserText {
-  const isPlain = advice.repair === undefined && !advice.isInUse && !advice.cause;
+  const isPlain = advice.repair === undefined && !advice.isInUse;
   return isPlain ? advice.message : new AdviceText(advice);
 }
 

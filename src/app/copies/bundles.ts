@@ -27,7 +27,6 @@ import {
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { Chunk } from '../../sync/session/store.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
 import { loadRemoteState } from '../remotes/remotes.js';
 import { openCurrentRepository, openRepositoryToHeal } from '../workspace/repository.js';
@@ -48,6 +47,7 @@ import { incompleteFileOf, partlyIfDamaged, writeWholeHistory } from './wholeHis
 import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import { checkBeforeSync } from '../sync/healStep.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
+import type { UnwrittenPath } from '../../tree/paths/holds.js';
 
 export interface BundleFileResult extends WithOldVersionsLeftOut {
   readonly file: string;
@@ -183,7 +183,7 @@ export interface UnbundleResult extends WithRefusedCommits {
   readonly applied: number;
   readonly conflicts: number;
   /** Present if files can't be written yet, as when a merge waits for an old version. */
-  readonly unwritten?: readonly SkippedPath[];
+  readonly unwritten?: readonly UnwrittenPath[];
   /** Changes in quarantine. Present if this bundle added some. */
   readonly quarantined?: number;
   /** Advice about commits that wait because their device's clock is ahead. */

@@ -10,13 +10,13 @@ import { SYSTEM } from '../../node/system/current.js';
 import { markFollowing, type SettingName, type SettingValue } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
 import { distrustMarkOf } from '../../repo/trustedCommands.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import { fetchTaggedBlobs } from '../remotes/oldVersions.js';
 import { unwrittenText } from '../results/committed.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { ownDelivery, tryAnnounce } from '../delivery/ownReport.js';
+import type { UnwrittenPath } from '../../tree/paths/holds.js';
 
 function runnerIsNoServer({ location }: Repository): UserText {
   const again = wn('join', ['TICKET', location.root], { fresh: true, as: null });
@@ -25,7 +25,7 @@ function runnerIsNoServer({ location }: Repository): UserText {
 
 /** What is left undone after the settings have changed. */
 export interface Delivery {
-  readonly unwritten: readonly SkippedPath[];
+  readonly unwritten: readonly UnwrittenPath[];
   /** Why the state wasn't published, or the hook failed. */
   readonly failure: WnError | null;
 }

@@ -26,7 +26,6 @@ import {
   withRepositoryAt,
   type Repository,
 } from '../workspace/repository.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import type { MemberResult } from '../members/list.js';
 import type { AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { GrantEnd } from '../results/grantEnd.js';
@@ -41,6 +40,7 @@ import { findWorkspaceInStorage } from './stored.js';
 import { mergeIntoOtherHint } from '../remotes/twoWorkspaces.js';
 import { learnAnchorsOfTicket } from '../remotes/learnedRemotes.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
+import type { UnwrittenPath } from '../../tree/paths/holds.js';
 
 export interface RightSummary {
   readonly act: string;
@@ -67,7 +67,7 @@ export interface JoinResult extends WithRefusedCommits, WithGaps {
   /** Present if the folder had files before. */
   readonly folder?: AdoptedFilesResult;
   /** Present if the disk can't hold some paths. */
-  readonly unwritten?: readonly SkippedPath[];
+  readonly unwritten?: readonly UnwrittenPath[];
   /** Warnings about the disk and about clocks. */
   readonly note?: UserText;
 }

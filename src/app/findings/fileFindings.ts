@@ -46,6 +46,7 @@ import { finding, findingOfAdvice, type CopyFinding, type FindingKind } from './
 import { NAMES_SHOWN } from './mergeEqual.js';
 import { packageAdvice } from './packageAdvice.js';
 import { outsideCommit, type PathOutsideCommit } from './outsideCommit.js';
+import type { HeldPath, UnwrittenPath } from '../../tree/paths/holds.js';
 
 export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes' | 'lookalikes'> {
   readonly clean: boolean;
@@ -54,15 +55,15 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes' | 'lo
   /** The part of `waiting` whose content hasn't arrived completely. */
   readonly incomplete: readonly string[];
   /** The part of `waiting` that a program is using. Absent if there is none. */
-  readonly inUse?: readonly SkippedPath[];
+  readonly inUse?: readonly UnwrittenPath[];
   /** The part of `waiting` whose place an ignored file takes. Absent if there is none. */
   readonly blocked?: readonly BlockedPath[];
   /** The part of `waiting` that stays until a conflict is decided. Absent if there is none. */
-  readonly disputed?: readonly SkippedPath[];
+  readonly disputed?: readonly UnwrittenPath[];
   /** Why wn doesn't commit the changes by itself. Absent unless it has held a commit back. */
   readonly heldBack?: string;
   /** Changes that an ordinary commit leaves out. Absent if there are none. */
-  readonly needStrong?: readonly SkippedPath[];
+  readonly needStrong?: readonly HeldPath[];
   /** Absent if there are none. */
   readonly pendingCommits?: readonly PendingCommitResult[];
   /** The places at which those have lost a race. Absent if there are none. */
@@ -138,7 +139,7 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     ...(files.disputedTogether ? [disputedFilesFinding(files.disputedTogether)] : []),
     ...leftOut
       .filter(({ kind }) => hasRight || kind !== 'denied')
-      .filter(({ why, waitsFor }) => !waitsFor && adviceOf(why).cause !== 'pending')
+      .filter(({ reason }) => reason !== 'waits_for_edit' && reason !== 'pending_commit')
       .map(outsideCommitFinding),
     ...waitingFindings(leftOut.filter(({ waitsFor }) => waitsFor !== undefined)),
     ...pendingCommits.map((each) => pendingCommitFinding(each, replica.ports.clock.wallMs())),
@@ -163,7 +164,7 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
 }
 
 /** One for all files, so that cron sends one mail. */
-function waitingFindings(waiting: readonly SkippedPath[]): readonly CopyFinding[] {
+function waitingFindings(waiting: readonly HeldPath[]): readonly CopyFinding[] {
   if (waiting.length === 0) return [];
   const { message, repair = '' } = adviceOf(waiting[0]!.why);
   const paths = firstFew(waiting.map(({ path }) => path));
@@ -243,7 +244,7 @@ function changeFindings(
   return [uncommitted, finding('held_back', { message, repair })];
 }
 
-function inUseFinding(skipped: SkippedPath): CopyFinding {
+function inUseFinding(skipped: UnwrittenPath): CopyFinding {
   const link = ': received changes wait, because ';
   const found = pathFinding('in_use', skipped, 'close the file in that program', link);
   return { ...found, repair: say`${found.repair}, then run: ${wn('sync')}` };
@@ -291,7 +292,7 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
   const [all, lacking] = [new Set(waiting), new Set(incomplete)];
   const hints = new Map(blocked.map(({ path, hint }) => [path, hint]));
   const keptEdits = keptBack.filter(({ path }) => !hints.has(path));
-  const held = [...needStrong, ...files.refused.filter(({ guard }) => guard === 'stale')];
+  const held = [...needStrong, ...files.refused.filter(({ reason }) => reason === 'stale_save')];
   const explained = new Set(
     [...denied, ...inUse, ...keptEdits, ...held.filter(({ path }) => !lacking.has(path))].map(
       ({ path }) => path,

@@ -1,5 +1,4 @@
 /** The table of notices: for each JSON field its sentence, who gets it, and where it waits until then. */
-import type { SkippedPath } from '../../tree/paths/names.js';
 import { orNull, type Advice } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { printText, say, named, type UserText } from '../../core/phrase.js';
@@ -35,6 +34,8 @@ import { markToldOnce, pathOfItem, readUntold, storeUntold } from '../workspace/
 import type { OnceField, StoredField, StoredItem } from '../workspace/untoldFile.js';
 import type { FindingKind } from './finding.js';
 import { packageAdvice } from './packageAdvice.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
 
 interface NoticeSentence extends Advice {
   readonly subject?: string;
@@ -133,8 +134,8 @@ function unsyncedRecord(): NoticeRecord<readonly string[]> {
 }
 
 /** Reads only the paths, because the hint depends on where the next command runs. */
-function lookalikesRecord(): NoticeRecord<readonly SkippedPath[]> {
-  const record = oncePerPath<SkippedPath>(
+function lookalikesRecord(): NoticeRecord<readonly HeldPath[]> {
+  const record = oncePerPath<HeldPath>(
     'temporaryNames',
     ({ replica, work }) =>
       (path) =>
@@ -147,7 +148,7 @@ function lookalikesRecord(): NoticeRecord<readonly SkippedPath[]> {
   };
 }
 
-const WHY = '[{path, why, repair?}]';
+const WHY = '[{path, reason, why, repair?}]';
 const PATHS_NAMED_MAX = 10;
 const WINDOWS_NAMES_SHOWN = 3;
 const withReason = each<SkippedPath>(({ path, why }) => ({ message: say`${path}: ${why}` }));
@@ -201,7 +202,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   },
   refused: {
     shape:
-      '[{path, why, repair?, guard?, looksLike?, outdated?, renamedTo?, lasting?, reported?, pending?, waitsFor?}]',
+      '[{path, reason, why, repair?, guard?, looksLike?, outdated?, renamedTo?, lasting?, reported?, pending?, waitsFor?}]',
     sentences: (paths) => [
       ...withReason(paths.filter(({ pending }) => pending === undefined)),
       ...[

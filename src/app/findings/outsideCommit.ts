@@ -1,13 +1,13 @@
 /** The one list of what is on disk, but wouldn't get into an ordinary commit. Ignored files aren't in it. */
 import { nonEmpty } from '../../core/collections.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import { hasLasted, readOpenFileWaits, stillOpen } from '../../tree/scan/openFiles.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import { explainLookalike } from '../../tree/scan/temporaryNames.js';
 import type { Repository } from '../workspace/repository.js';
 import { withoutTold } from '../workspace/untoldFile.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
 
-export interface PathOutsideCommit extends SkippedPath {
+export interface PathOutsideCommit extends HeldPath {
   /** The kind of its finding. */
   readonly kind: 'denied' | 'left_out' | 'kept_back' | 'needs_strong' | 'temporary_name';
 }
@@ -16,11 +16,11 @@ export interface PathOutsideCommit extends SkippedPath {
 export function outsideCommit(
   repository: Repository,
   status: WorkDirStatus,
-  needStrong: readonly SkippedPath[] = [],
-  held: readonly SkippedPath[] = [],
+  needStrong: readonly HeldPath[] = [],
+  held: readonly HeldPath[] = [],
 ): { readonly leftOut?: readonly PathOutsideCommit[] } {
   const { denied, refused, keptBack = [], lookalikes } = status;
-  const of = (kind: PathOutsideCommit['kind'], paths: readonly SkippedPath[]) =>
+  const of = (kind: PathOutsideCommit['kind'], paths: readonly HeldPath[]) =>
     paths.map((each): PathOutsideCommit => ({ ...each, kind }));
   // Once a commit has named such a file, it is ignored like any other.
   const unnamed = withoutTold(repository.replica, 'temporaryNames', lookalikes);
@@ -39,7 +39,7 @@ export function outsideCommit(
 function openForLong(
   { replica: { ports }, work }: Repository,
   { changes }: Pick<WorkDirStatus, 'changes'>,
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   if (changes.length === 0) return [];
   const waits = readOpenFileWaits(ports.storage);
   const long = new Set(

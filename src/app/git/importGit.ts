@@ -20,7 +20,7 @@ import { ScanMemory } from '../../tree/scan/scanMemory.js';
 import { rememberDecryptedFiles } from '../../tree/scan/encryptedFiles.js';
 import { askAboutRefusedSecrets } from '../workspace/secretQuestions.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import { isBelowAnyFolder, splitPath, type SkippedPath } from '../../tree/paths/names.js';
+import { isBelowAnyFolder, splitPath } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
 import { withRepositoryAt } from '../workspace/repository.js';
 import { checkEmpty, emptyFolder, makeWorkspace, type CreatedWorkspace } from '../copies/create.js';
@@ -33,12 +33,13 @@ import {
 } from './gitCheckout.js';
 import { leftBehind } from './gitLeftBehind.js';
 import { openRepositoryReaderViaGit } from './gitSource.js';
+import { type HeldPath, heldPath } from '../../tree/paths/holds.js';
 
 export interface GitImportResult {
   readonly path: string;
   readonly commits: number;
   /** Files of the last Git commit that aren't in the workspace, with the reasons. */
-  readonly refused: readonly SkippedPath[];
+  readonly refused: readonly HeldPath[];
   /**
    * Files that may differ from the checkout, or whose older versions are missing. The path `.` is
    * for the repository itself, as when it has other branches.
@@ -79,7 +80,7 @@ export async function importGit(
     const options = { folder: root, noRecoveryKey: !context.interactive, here: false };
     made = await makeWorkspace(context, { ...options, saltPrefix: IMPORT_MARK });
     const { location, recoveryKey } = made;
-    let refused: readonly SkippedPath[] = [];
+    let refused: readonly HeldPath[] = [];
     const files: CheckedOutFile[] = [];
     const dated = new Map<string, number>();
     const answers = { allowed: new Set(secrets), leftOut: new Set<string>() };
@@ -197,19 +198,19 @@ async function snapshotsOf(git: GitRepositoryReader, from: string): Promise<read
 function leftOut(
   files: readonly CheckedOutFile[],
   view: View,
-  refused: readonly SkippedPath[],
-): readonly SkippedPath[] {
+  refused: readonly HeldPath[],
+): readonly HeldPath[] {
   const refusedPaths = new Set(refused.map(({ path }) => path));
   const others = files.flatMap(({ path, whyMissing }) => {
     if (refusedPaths.has(path) || isBelowAnyFolder(path, refusedPaths)) return [];
     const why = whyMissing ?? whyNotInView(view, path, []);
-    return why === null ? [] : [{ path, why }];
+    return why === null ? [] : heldPath('not_imported', path, why);
   });
   return [...refused, ...others];
 }
 
 /** Null if the workspace has the file. A commit doesn't list the files that it ignores. */
-function whyNotInView(view: View, path: string, refused: readonly SkippedPath[]): UserText | null {
+function whyNotInView(view: View, path: string, refused: readonly HeldPath[]): UserText | null {
   if ((view.entry(path) ?? view.entry(path.normalize('NFC'))) !== null) return null;
   const folder = refused.find((each) => path.startsWith(`${each.path}/`));
   return folder?.why ?? 'an ignore rule matches it';
@@ -221,7 +222,7 @@ async function commitAsking(
   own: WorkCopy,
   commit: GitCommit,
   answers: Record<'allowed' | 'leftOut', Set<string>>,
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const { refused } = await own.commit({
     message: messageOf(commit),
     saltPrefix: saltOfGitDate(commit),
@@ -230,7 +231,7 @@ async function commitAsking(
     allowedSecrets: answers.allowed,
   });
   const open = refused.filter(
-    ({ path, guard }) => guard === 'secret' && !answers.leftOut.has(path),
+    ({ path, reason }) => reason === 'secret' && !answers.leftOut.has(path),
   );
   const isEdit = (path: string): boolean => own.replica.view.entry(path) !== null;
   const allowed = new Set(await askAboutRefusedSecrets(context, open, isEdit));

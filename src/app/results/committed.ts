@@ -15,10 +15,10 @@ import { countWithNoun } from './counted.js';
 import { mergeNotices, type Notices } from './notices.js';
 import type { WithReplacedDecisions } from './replacedDecision.js';
 import { staleSaveResult } from './staleSave.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import type { NotUndonePart } from '../../tree/history/inverse.js';
 import type { UndoOutcome } from '../../tree/history/undo.js';
 import { fieldName, fieldValueForJson } from './operations.js';
+import { type HeldPath, type UnwrittenPath, failsCommit } from '../../tree/paths/holds.js';
 
 export interface CommitCommandResult extends Notices, WithReplacedDecisions {
   /** Null if there was nothing to commit. */
@@ -26,7 +26,7 @@ export interface CommitCommandResult extends Notices, WithReplacedDecisions {
   readonly hlc: string | null;
   readonly ops: number;
   readonly level: 'local' | 'strong';
-  readonly refused: readonly SkippedPath[];
+  readonly refused: readonly HeldPath[];
   /** The number of commits from a time when the clock was ahead, made again with the right time. */
   readonly remade?: number;
   /** Strong commits only: the log entry, its term, and the receipt for `wn verify`. */
@@ -115,10 +115,10 @@ function strongPartResult({
 
 /** A message that counts the paths that weren't committed or written. Null if there are none. */
 export function skippedPathsMessage(
-  refused: readonly SkippedPath[],
-  { length: waiting }: readonly SkippedPath[],
+  refused: readonly HeldPath[],
+  { length: waiting }: readonly UnwrittenPath[],
 ): string | null {
-  const length = refused.every(({ reported }) => reported) ? 0 : refused.length;
+  const length = refused.some(failsCommit) ? refused.length : 0;
   const parts = [
     length > 0
       ? `${countWithNoun(length, 'path')} ${length === 1 ? 'was' : 'were'} left out`
@@ -163,6 +163,6 @@ export function notUndonePartResult({ path, field, why }: NotUndonePart): NotUnd
 }
 
 /** The path `.` stands for all files. */
-export function unwrittenText({ path, why }: SkippedPath): UserText {
+export function unwrittenText({ path, why }: UnwrittenPath): UserText {
   return say`${path === '.' ? 'the files' : path} can’t be updated yet: ${why}`;
 }

@@ -7,7 +7,6 @@ import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { PendingPart } from '../../tree/commit/pendingParts.js';
 import type { PrivacyChange } from '../../tree/commit/privacyChanges.js';
 import type { RevertedFile } from '../../tree/commit/revertedFiles.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import type { FoundSecret } from '../../tree/scan/secretCheck.js';
 import type { PackageFolder } from '../../tree/scan/packageFolders.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
@@ -15,6 +14,7 @@ import type { ConflictResult } from './conflict.js';
 import type { OverriddenChangeResult } from './overridden.js';
 import type { TakenOutResult } from './quarantined.js';
 import type { StaleSaveResult } from './staleSave.js';
+import type { HeldPath, UnwrittenPath } from '../../tree/paths/holds.js';
 
 export interface Notices {
   /** Files that an editor saved over changes that had arrived meanwhile. The commit kept those. */
@@ -26,15 +26,15 @@ export interface Notices {
   /** Files that a bug would have changed. The commit took them as they are on disk. */
   readonly mismatched?: readonly string[];
   /** Paths that weren't committed. */
-  readonly refused?: readonly SkippedPath[];
+  readonly refused?: readonly HeldPath[];
   /** The pending commits that the commit has ended or split. */
   readonly fromPending?: readonly PendingPart[];
   /** Named paths that a rule ignores. */
-  readonly ignored?: readonly SkippedPath[];
+  readonly ignored?: readonly HeldPath[];
   /** Paths that stay on this device although their ignore rule is gone. */
-  readonly keptBack?: readonly SkippedPath[];
+  readonly keptBack?: readonly HeldPath[];
   /** New paths that are ignored only because their names resemble those of temporary files. */
-  readonly temporaryNames?: readonly SkippedPath[];
+  readonly temporaryNames?: readonly HeldPath[];
   readonly privacyChanges?: readonly PrivacyChange[];
   /** Said once: the workspace has files of other accounts, such as `first`. */
   readonly otherOwners?: readonly { readonly path: string; readonly first: string }[];
@@ -47,7 +47,7 @@ export interface Notices {
   /** Paths that a commit has given a name which Windows can't write. */
   readonly windowsNames?: readonly string[];
   /** Paths that can't be written or removed on this machine yet. */
-  readonly unwritten?: readonly SkippedPath[];
+  readonly unwritten?: readonly UnwrittenPath[];
   /** Committed files that no longer sync, because `.wnignore` names them. */
   readonly unsynced?: readonly string[];
   /** Committed files whose fields can't be read or aren't allowed. */

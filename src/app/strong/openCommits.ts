@@ -1,5 +1,5 @@
 /** The pending commits as the user sees them: their changed files, and the commands that end them. */
-import { adviceOf, orNull, rethrowIfBug, WnError } from '../../core/errors.js';
+import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -10,7 +10,7 @@ import { findPendingCommits } from '../../tree/commit/pendingFiles.js';
 import { inPendingCommit, withoutRepeated } from '../../tree/commit/pendingParts.js';
 import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
-import { isAtOrBelow, matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
+import { isAtOrBelow, matchesPathFilter } from '../../tree/paths/names.js';
 import { movesAmong } from '../../tree/scan/renames.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { compareWithDisk, statIfReadable } from '../../tree/write/onDisk.js';
@@ -22,6 +22,7 @@ import type { Repository } from '../workspace/repository.js';
 import { outermost } from './lostRaces.js';
 import { savedFilesBelow } from './openSaves.js';
 import type { CommitConditions } from './whilePending.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
 
 const PATHS_NAMED_MAX = 10;
 
@@ -196,9 +197,9 @@ export async function waitingCommit(
 /** The usual hint for a strong file that was left out would commit only a part of a pending commit. */
 export async function withPendingHints(
   repository: Repository,
-  leftOut: readonly SkippedPath[],
+  leftOut: readonly HeldPath[],
   known?: readonly OpenCommit[],
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   if (leftOut.length === 0) return leftOut;
   const open = known ?? (await listOpenCommits(repository).catch(rethrowIfBug));
   if (open instanceof WnError || open.length === 0) return leftOut;
@@ -215,11 +216,10 @@ export async function withPendingHints(
     open.map((one) => [one, say`${heldBackText(one, nowMs)}; ${waysOut(one)}`]),
   );
   return leftOut.map((each) => {
-    const { cause } = adviceOf(each.why);
     const commit = commitOf.get(each.path);
-    if (cause === 'race') return each;
+    if (each.reason === 'lost_race') return each;
     if (commit === undefined) return ofOthers.get(each.path) ?? each;
-    if (cause !== 'pending' && !bound.has(each.path)) return each;
+    if (each.reason !== 'pending_commit' && !bound.has(each.path)) return each;
     return { ...inPendingCommit(each.path, waysOut(commit)), pending: lines.get(commit)! };
   });
 }

@@ -5,7 +5,6 @@ import { shell, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { firstFew } from '../../core/text/firstFew.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import { variablesOfClaim } from '../claims/token.js';
 import type { ConsensusClient } from '../group/client.js';
 import { wasClaimEndedByThisDevice } from '../group/events.js';
@@ -46,6 +45,7 @@ import {
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
 import { listOpenCommits } from './openCommits.js';
 import { isPrivateNode } from '../../tree/text/renderFile.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
 
 const PATHS_IN_HINT_MAX = 10;
 
@@ -154,7 +154,7 @@ export function commandEnding(
 
 /** What happens to the command's work once the command has ended. */
 class ClaimEnding {
-  private refused: readonly SkippedPath[] = [];
+  private refused: readonly HeldPath[] = [];
   private commitFault: WnError | null = null;
   /** The command's uncommitted changes at or below the claimed path. Null until they are known. */
   private left: readonly UncommittedFile[] | null = null;

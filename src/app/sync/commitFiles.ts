@@ -1,7 +1,7 @@
 /** Commits the changes on disk, for `wn commit` and the library. */
 import { restampFutureCommits } from '../../tree/commit/clockAhead.js';
 import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
-import { isAtOrBelow, type SkippedPath } from '../../tree/paths/names.js';
+import { isAtOrBelow } from '../../tree/paths/names.js';
 import { keptBackIn } from '../../tree/private/keptBack.js';
 import { readPrivateRecord } from '../../tree/private/record.js';
 import type { FoundSecret } from '../../tree/scan/secretCheck.js';
@@ -28,6 +28,7 @@ import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { withDisputeHints } from '../../tree/conflicts/disputeHints.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
 import { askAboutSecretsOnDisk } from '../workspace/secretQuestions.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
 
 export interface CommitFilesRequest extends CommitLevelFlags {
   /** As the user wrote them. Empty for all changes. */
@@ -112,7 +113,7 @@ async function ignoredAmong(
   { replica, work }: Repository,
   named: readonly string[],
   unsynced: readonly string[],
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const uncommitted = named.filter(
     (path) => path !== '' && replica.view.entry(path) === null && statOf(work.dir, path) !== null,
   );

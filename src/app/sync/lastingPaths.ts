@@ -3,8 +3,9 @@
  * Otherwise `wn commit && wn sync` would never get to its sync.
  */
 import type { Replica } from '../../repo/replica.js';
-import { matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import { pathOfItem, readUntold, storeUntold } from '../workspace/untoldFile.js';
+import { type HeldPath, HOLDS } from '../../tree/paths/holds.js';
 
 /**
  * Marks the lasting paths that an earlier result has listed, and remembers the others. Call it once,
@@ -13,12 +14,14 @@ import { pathOfItem, readUntold, storeUntold } from '../workspace/untoldFile.js'
  */
 export async function withReportedLastingPaths(
   replica: Replica,
-  refused: readonly SkippedPath[],
+  refused: readonly HeldPath[],
   under?: readonly string[],
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   // Other devices still have what is committed at such a path, so its edits must not go unnoticed.
   const lasting = new Set(
-    refused.flatMap((each) => (each.lasting && !replica.view.entry(each.path) ? each.path : [])),
+    refused.flatMap(({ path, reason, renamedTo }) =>
+      HOLDS[reason].fails === 'first' && (renamedTo ?? !replica.view.entry(path)) ? path : [],
+    ),
   );
   const told = new Set(readUntold(replica, 'lastingTold').map(pathOfItem));
   const news = [...lasting].filter((path) => !told.has(path));

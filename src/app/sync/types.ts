@@ -5,7 +5,6 @@ import type { SyncMode } from '../../sync/session/frames.js';
 import { type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { ExchangeSettings, ExchangeFacts } from '../remotes/exchangeContext.js';
 import type { WithGaps } from '../remotes/gaps.js';
-import { type SkippedPath } from '../../tree/paths/names.js';
 import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { type WithRefusedCommits } from '../results/refusedCommits.js';
 import type { ReceivedFiles } from './changedFiles.js';
@@ -13,6 +12,7 @@ import type { BlockedPath } from '../trouble/blockedPaths.js';
 import type { UserText } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
 
 /** What each step of a sync works with. */
 export interface SyncRun {
@@ -95,7 +95,7 @@ export interface SyncResult
   readonly conflicts: number;
   /** Files in which this sync has brought together changes that didn't know of each other. */
   readonly combined?: readonly string[];
-  readonly refused: readonly SkippedPath[];
+  readonly refused: readonly HeldPath[];
   /** Paths of `waiting` that are blocked by a local change which this device may not commit. */
   readonly blocked?: readonly BlockedPath[];
   /** Present if this sync completes an interrupted join of a folder with files. */

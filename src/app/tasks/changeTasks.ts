@@ -12,7 +12,6 @@ import { withQuotedHandles } from '../../tree/fields/handles.js';
 import { addOpsUnlessOwned, whyWriteIgnored } from '../../tree/fields/owned.js';
 import { isAmong, STATUS } from '../../tree/fields/taskRules.js';
 import { flowText } from '../../tree/fields/yamlText.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import { newTaskFile, type NewTask } from '../../tree/tasks/newTask.js';
 import { endsWithNote, withNote } from '../../tree/tasks/notes.js';
 import type { Task } from '../../tree/tasks/references.js';
@@ -35,6 +34,7 @@ import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import { askAboutSecretsOnDisk } from '../workspace/secretQuestions.js';
 import { utf8 } from '../../core/bytes.js';
 import { refuseUncommittedSecret } from '../../tree/scan/secretCheck.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
 
 export interface TaskChanged {
   readonly path: string;
@@ -45,7 +45,7 @@ export interface TaskChanged {
 export interface TaskClosed extends TaskChanged {
   readonly status: string;
   /** Changed files that couldn't be committed. Absent if there are none. */
-  readonly refused?: readonly SkippedPath[];
+  readonly refused?: readonly HeldPath[];
 }
 
 export const UNSENT_TEXT = say`no remote has this change yet; to send it: ${wn('sync')}`;

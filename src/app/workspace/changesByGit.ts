@@ -19,7 +19,6 @@ import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { SCHEMA_PATH } from '../../tree/fields/committedSchema.js';
 import { readWithHandles } from '../../tree/fields/handles.js';
 import { isAmong, STATUS } from '../../tree/fields/taskRules.js';
-import { type SkippedPath, skippedPath } from '../../tree/paths/names.js';
 import type { DetectedMoves } from '../../tree/scan/moves.js';
 import type { ScanResult } from '../../tree/scan/scan.js';
 import type { TreeEntry } from '../../tree/snapshot/entry.js';
@@ -27,6 +26,8 @@ import type { TreeState } from '../../tree/snapshot/state.js';
 import { notesIn } from '../../tree/tasks/notes.js';
 import { readField } from '../../tree/text/readFields.js';
 import type { RepositoryLocation } from './location.js';
+import { heldPath, type HeldPath } from '../../tree/paths/holds.js';
+import { withoutHeld } from '../../tree/scan/leftOut.js';
 
 interface Checkout {
   readonly location: RepositoryLocation;
@@ -58,25 +59,22 @@ export function withoutChangesByGit(
   ];
   // A task's folder has to stay with it.
   const kept = new Set(left.flatMap(({ path }) => [...foldersAbove(path), path]));
-  return {
-    ...found,
-    modified: found.modified.filter(({ path }) => !kept.has(path)),
-    vanished: found.vanished.filter(({ path }) => !kept.has(path)),
-    refused: [...found.refused, ...left, ...editsInGitsCopy(checkout)],
-  };
+  const vanished = found.vanished.filter(({ path }) => !kept.has(path));
+  const held = [...left, ...editsInGitsCopy(checkout)];
+  return withoutHeld({ ...found, vanished }, held, ({ path }) => kept.has(path));
 }
 
-function leftOut(path: string, what: string): SkippedPath {
+function leftOut(path: string, what: string): HeldPath {
   const restoring = wn('restore', [workspacePath(path)], { at: '@' });
   const repair = say`to undo that: ${restoring}; to commit it: ${wn('commit', [workspacePath(path)], { force: true })}`;
-  return { ...skippedPath(path, { message: `Git ${what}`, repair }), outdated: true };
+  return heldPath('changed_by_git', path, { message: `Git ${what}`, repair });
 }
 
 /**
  * A user who reopens a task in an editor may write the very bytes that Git has. The difference is
  * that Git's index then knows the file only from before the task was finished.
  */
-function revertedTasks(checkout: Checkout, tasks: readonly TreeEntry[]): readonly SkippedPath[] {
+function revertedTasks(checkout: Checkout, tasks: readonly TreeEntry[]): readonly HeldPath[] {
   const { work, location } = checkout;
   let times: ReadonlyMap<string, number> | undefined;
   return tasks.flatMap((task) => {
@@ -114,7 +112,7 @@ function lossIn(work: WorkCopy, { node, path }: TreeEntry, text: string): Loss |
 const PUT_AWAY = ['refs/stash', 'refs/stash^3', 'ORIG_HEAD'];
 
 /** A missing file that Git's index or newest commit still has was deleted by the user. */
-function removedTasks({ location }: Checkout, tasks: readonly TreeEntry[]): readonly SkippedPath[] {
+function removedTasks({ location }: Checkout, tasks: readonly TreeEntry[]): readonly HeldPath[] {
   if (tasks.length === 0) return [];
   const listed = (...args: readonly string[]): readonly string[] =>
     gitOutputOrNull(location.root, args)?.split('\0') ?? [];
@@ -128,7 +126,7 @@ function removedTasks({ location }: Checkout, tasks: readonly TreeEntry[]): read
 }
 
 /** Edits that Git has committed reach the workspace when their branch is merged. */
-function editsInGitsCopy({ location: { root, seenFrom } }: Checkout): readonly SkippedPath[] {
+function editsInGitsCopy({ location: { root, seenFrom } }: Checkout): readonly HeldPath[] {
   if (seenFrom === undefined || pathInside(root, seenFrom.folder) === '') return [];
   const { top, folder } = seenFrom;
   const options = ['--porcelain', '-z', '--no-renames', '--untracked-files=all', '--ignored'];
@@ -139,6 +137,11 @@ function editsInGitsCopy({ location: { root, seenFrom } }: Checkout): readonly S
     if (!path.endsWith('.md') && path !== SCHEMA_PATH) return [];
     if (readText(copy) === readText(join(root, path))) return [];
     const message = `changed in this worktree, but wn reads only ${join(root, path)}`;
-    return [skippedPath(path, { message, repair: 'make the change there, and undo it here' })];
+    return [
+      heldPath('other_worktree', path, {
+        message,
+        repair: 'make the change there, and undo it here',
+      }),
+    ];
   });
 }

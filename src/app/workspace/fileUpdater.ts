@@ -4,15 +4,14 @@
  * disk.
  */
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import { isInUse } from '../../core/fileStat.js';
 import type { Clock } from '../../core/ports.js';
 import { nonEmpty } from '../../core/collections.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import type { MaterialiseResult } from '../../tree/write/materialise.js';
 import type { BlockedIncomingChange } from '../../tree/write/plan.js';
 import { lacksChunks } from '../../tree/write/upToDate.js';
 import { storeUnsynced } from './untoldFile.js';
+import { type UnwrittenPath, UNWRITTEN } from '../../tree/paths/holds.js';
 
 export interface FileUpdateTotals {
   /** The number of files written or removed here. */
@@ -32,7 +31,7 @@ export interface FileUpdateTotals {
   /** Paths that aren't written because chunks of their content are missing. Absent if none are. */
   readonly incomplete?: readonly string[];
   /** Paths that can't be written or removed on this machine, each with the reason. */
-  readonly unwritten: readonly SkippedPath[];
+  readonly unwritten: readonly UnwrittenPath[];
 }
 
 /**
@@ -71,7 +70,8 @@ export class FileUpdater {
 
   /** No notification says that a program has closed a file, so this looks again from time to time. */
   retryIfInUse(result: MaterialiseResult | null): void {
-    if (result?.unwritten.some(isInUse) === true) this.schedule(IN_USE_RETRY_MS);
+    if (result?.unwritten.some(({ reason }) => UNWRITTEN[reason].isPolled) === true)
+      this.schedule(IN_USE_RETRY_MS);
   }
 
   /** Finishes the scheduled update now. Does nothing if there is none. */

@@ -8,15 +8,15 @@ import { say, type UserText } from '../../core/phrase.js';
 import type { WorkDir } from '../../core/ports.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { unusedGlobalIgnoreFile } from '../../node/workDir/gitRules.js';
-import { skippedPath, type SkippedPath } from '../../tree/paths/names.js';
 import { pathsNamedBy, type PathWithType } from '../../tree/scan/namedByRules.js';
 import type { Context } from './context.js';
+import { heldPath, type HeldPath } from '../../tree/paths/holds.js';
 
 export function globallyIgnored(
   { env }: Context,
   { root, dir }: { readonly root: string; readonly dir: WorkDir },
   paths: readonly PathWithType[],
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   // A file that can't be read names nothing.
   const global = orNull(() => unusedGlobalIgnoreFile(root, env));
   if (global === null) return [];
@@ -24,6 +24,9 @@ export function globallyIgnored(
   const repairOf = (path: string): UserText =>
     say`${wn('commit', [workspacePath(path)])} takes it; to keep all such files on this device: ${shell`(echo; cat ${file!}) >> ${own!}`}`;
   return pathsNamedBy(dir, global, paths).map((path) =>
-    skippedPath(path, { message: 'your global Git ignore file names it', repair: repairOf(path) }),
+    heldPath('global_ignore', path, {
+      message: 'your global Git ignore file names it',
+      repair: repairOf(path),
+    }),
   );
 }

@@ -9,7 +9,7 @@ import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Replica } from '../../repo/replica.js';
 import { sha256 } from '../../core/model/crypto.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/workCopy.js';
-import { matchesPathFilter, type NewFileGuard } from '../../tree/paths/names.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { HeldChange } from '../../tree/scan/massChange.js';
 import { storeUnsynced, storeUntold } from './untoldFile.js';
 
@@ -40,7 +40,7 @@ export interface ChangeHold {
 }
 
 export interface FileHold {
-  readonly guard: NewFileGuard;
+  readonly guard: 'secret' | 'size' | 'packages';
   readonly path: string;
 }
 

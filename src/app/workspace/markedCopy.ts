@@ -19,7 +19,6 @@ import { gitOutputOrNull } from '../../node/workDir/gitCheckout.js';
 import { openWorkDir } from '../../node/workDir/workDir.js';
 import { findChanges } from '../../tree/commit/findChanges.js';
 import { WorkCopy, type CommitOptions, type CommitOutcome } from '../../tree/commit/workCopy.js';
-import { skippedPath, type SkippedPath } from '../../tree/paths/names.js';
 import { isPlaceNew } from '../../tree/restored/placeNote.js';
 import { forgetRemovedFiles, type SparedPaths } from '../../tree/restored/removedFiles.js';
 import type { DetectedMoves } from '../../tree/scan/moves.js';
@@ -36,6 +35,8 @@ import {
   repositoryLocationAt,
   type RepositoryLocation,
 } from './location.js';
+import { heldPath, type HeldPath } from '../../tree/paths/holds.js';
+import { withoutHeld } from '../../tree/scan/leftOut.js';
 
 export const FOLDER_MARKER = `${TEMP_PREFIX}marker`;
 /** Has `MARKED`, or the folder's time of birth. Earlier versions wrote no such note. */
@@ -165,7 +166,9 @@ export class MarkedCopy extends WorkCopy {
       return { tracked, stashed: new Set() };
     const { found, moves } = findChanges({ replica, dir, state }, {});
     const { refused } = withoutChangesByGit({ location, work: this, state }, found, moves);
-    const stashed = refused.flatMap(({ path, outdated }) => (outdated ? path : []));
+    const stashed = refused.flatMap(({ path, reason }) =>
+      reason === 'changed_by_git' ? path : [],
+    );
     return { tracked, stashed: new Set(stashed) };
   }
 
@@ -175,14 +178,17 @@ export class MarkedCopy extends WorkCopy {
     if (why === null) return found;
     const sources = new Set([...moved.values()].map(({ path }) => path));
     const vanished = found.vanished.filter(({ path }) => sources.has(path));
-    return { ...found, vanished, refused: [...found.refused, why] };
+    return withoutHeld({ ...found, vanished }, [why]);
   }
 
-  private whyFilesAreMissing(): SkippedPath | null {
+  private whyFilesAreMissing(): HeldPath | null {
     if (this.wasRemoved) {
       const message =
         'the folder was removed or cleaned, so its missing files don’t count as deleted';
-      return skippedPath('.', { message, repair: say`to write them again: ${wn('status')}` });
+      return heldPath('folder_removed', '.', {
+        message,
+        repair: say`to write them again: ${wn('status')}`,
+      });
     }
     // Git would have removed the folder with its last file, but for the marker.
     const isLeftByGit =
@@ -191,7 +197,7 @@ export class MarkedCopy extends WorkCopy {
       this.listedByGit('ls-tree', '-z', '--name-only', 'HEAD@{1}').length > 0;
     if (!isLeftByGit) return null;
     const repair = say`switch back to a branch that has them, or delete them on every device: ${wn('commit', [workspacePath('')], { force: true })}`;
-    return skippedPath('.', { message: 'Git has removed all files', repair });
+    return heldPath('folder_removed', '.', { message: 'Git has removed all files', repair });
   }
 
   private listedByGit(...args: readonly string[]): readonly string[] {

@@ -38,7 +38,7 @@ export async function storeScanNotices(
       ...newNames,
       ...readUntold(replica, 'windowsNames'),
     ]);
-  const leftOut = refused.flatMap(({ path, guard }) => (guard === 'secret' ? path : []));
+  const leftOut = refused.flatMap(({ path, reason }) => (reason === 'secret' ? path : []));
   if (leftOut.length + shared.length + found.added.length === 0) return;
   const paths = { leftOut, shared, taken: taken.map(({ path }) => path) };
   await rememberEncryptedFiles(replica.ports.storage, dir, paths);

@@ -3,7 +3,6 @@ import { withHint, type Advice } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { named, say } from '../../core/phrase.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import {
   SecretError,
   secretText,
@@ -11,6 +10,7 @@ import {
   type FoundSecret,
 } from '../../tree/scan/secretCheck.js';
 import { warnEvenIfQuiet, type Context } from './context.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
 
 /** More files than this share one question. */
 const ASKED_MAX = 5;
@@ -59,7 +59,7 @@ export async function askingAboutSecrets<Done>(
 /** The files among `refused` that the user lets in. */
 export async function askAboutRefusedSecrets(
   context: Context,
-  refused: readonly SkippedPath[],
+  refused: readonly HeldPath[],
   isEdit: (path: string) => boolean,
 ): Promise<readonly string[]> {
   const secrets = refused.flatMap(({ path, looksLike }) =>

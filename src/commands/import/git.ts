@@ -50,7 +50,7 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
   static override readonly examples = ['wn import git ~/code/notes', 'wn import git . ../notes'];
   static override readonly reports = true;
   static override readonly result =
-    '{path, commits, refused: [{path, why}], warnings: [{path, why}], recoveryKey, secretsLeftOut}';
+    '{path, commits, refused: [{path, reason, why}], warnings: [{path, why}], recoveryKey, secretsLeftOut}';
 
   protected async execute(): Promise<Outcome<GitImportResult>> {
     const { repository: from, dir } = this.args;

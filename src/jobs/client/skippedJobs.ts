@@ -12,6 +12,8 @@ import type { ScannedItem } from '../../tree/scan/scan.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { heldPath } from '../../tree/paths/holds.js';
+import { withoutHeld } from '../../tree/scan/leftOut.js';
 
 /** The folder with one lock file for each worker process. A free lock means that its worker ended. */
 export const WORKER_LOCKS_FOLDER = 'workers';
@@ -73,13 +75,10 @@ function holdBackEditsOfUnfetchedJobs(repository: Repository): void {
       );
     };
     const why = say`its job has not arrived here yet; commit it after: ${wn('sync')}`;
-    return {
-      ...found,
-      modified: found.modified.filter((item) => !isUnfetched(item)),
-      refused: [
-        ...found.refused,
-        ...found.modified.filter(isUnfetched).map(({ path }) => ({ path, why })),
-      ],
-    };
+    const unfetched = found.modified.filter(isUnfetched);
+    return withoutHeld(
+      found,
+      unfetched.map(({ path }) => heldPath('unfetched_job', path, why)),
+    );
   };
 }

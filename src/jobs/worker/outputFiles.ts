@@ -2,13 +2,7 @@
 import { WnError, rethrowIfBug, adviceOf } from '../../core/errors.js';
 import { hlcMs, stampTime } from '../../core/model/hlc.js';
 import { say, type UserText } from '../../core/phrase.js';
-import {
-  joinPath,
-  parentPath,
-  splitPath,
-  whyUnsafePath,
-  type SkippedPath,
-} from '../../tree/paths/names.js';
+import { joinPath, parentPath, splitPath, whyUnsafePath } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
 import { renderNode } from '../../tree/text/renderFile.js';
@@ -26,6 +20,7 @@ import { presentPath } from '../../tree/paths/typedPath.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { saltOfOutputs } from '../builds/builds.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
 
 export interface OutputFile extends ModuleOutputFile {
   /** The file that the module got at this path, if it got one. */
@@ -118,7 +113,7 @@ async function writeAllOrNone(
   const under = outputs.map(({ path }) => path);
   const gone: string[] = [];
   const undos: (readonly [OutputFile, () => void])[] = [];
-  const onRefused = ({ path, why, looksLike }: SkippedPath): never => {
+  const onRefused = ({ path, why, looksLike }: HeldPath): never => {
     // The repair is for somebody who edits files.
     throw notKept(path, looksLike ? `it looks like ${looksLike}` : adviceOf(why).message);
   };

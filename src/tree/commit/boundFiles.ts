@@ -10,11 +10,11 @@ import {
   whyDeleteIgnored,
   whyEditNeedsStrong,
 } from '../fields/owned.js';
-import type { SkippedPath } from '../paths/names.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeState } from '../snapshot/state.js';
 import { editedFields } from '../text/editedFields.js';
 import type { WorkCopy } from './workCopy.js';
+import type { HeldPath } from '../paths/holds.js';
 
 /** Reading a worknode's record costs more than reading this many keys of the index. */
 const KEYS_PER_RECORD = 10;
@@ -61,7 +61,7 @@ export function changesNeedingStrong(
   work: Files,
   { entries }: TreeState,
   changes: readonly UncommittedChange[],
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   const { replica, dir } = work;
   const schema = work.schemaInForce();
   const reserving = schema.types.filter(({ fields }) =>

@@ -2,7 +2,6 @@
 import type { Commit } from '../../core/model/commit.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { Value } from '../../crdt/value.js';
-import type { SkippedPath } from '../paths/names.js';
 import type { HeldChange, Supervision } from '../scan/massChange.js';
 import type { DetectedMoves, Findings } from '../scan/moves.js';
 import type { ScanResult } from '../scan/scan.js';
@@ -18,9 +17,10 @@ import type { RevertedFile } from './revertedFiles.js';
 import type { RestoredFiles } from './revival.js';
 import type { SaveKind } from './saveRecord.js';
 import type { FieldOfNode } from './strongDraft.js';
+import type { HeldPath } from '../paths/holds.js';
 
 /** How a commit records a file that the usual way would change. */
-export type Fallback = 'whole text' | 'bytes' | 'left out';
+export type Fallback = 'whole text' | 'bytes';
 
 export interface CommitOptions extends ChangeSelection, Supervision {
   readonly message: string | null;
@@ -49,8 +49,10 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   readonly repeats?: ReadonlySet<string>;
   /** By path. Only `withFallbacks` sets it. */
   readonly fallbacks?: ReadonlyMap<string, Fallback>;
+  /** What an earlier attempt could only find while it read the files. Only `withFallbacks` sets it. */
+  readonly heldBefore?: readonly HeldPath[];
   /** Called for each refused path. If it throws, nothing is committed. */
-  readonly onRefused?: (refused: SkippedPath) => void;
+  readonly onRefused?: (refused: HeldPath) => void;
   /** Called with the changed files that stay out because `.wnignore` names them. */
   readonly onUnsynced?: (paths: readonly string[]) => void;
 }
@@ -62,7 +64,7 @@ export type ScanGuard = (state: TreeState, found: ScanResult, moves: DetectedMov
 export interface RecordedScan {
   readonly state: TreeState;
   readonly taken: Findings;
-  readonly refused: readonly SkippedPath[];
+  readonly refused: readonly HeldPath[];
   /** The files that a bug would have changed. The commit takes them as they are. */
   readonly mismatched: readonly string[];
   /** The files that Git encrypts, and that the user has let in. */
@@ -93,7 +95,7 @@ export interface CommitOutcome {
   readonly commit: Commit | null;
   readonly strong?: StrongCommitInfo;
   readonly ops: number;
-  readonly refused: readonly SkippedPath[];
+  readonly refused: readonly HeldPath[];
   readonly heldBack?: HeldChange | undefined;
   /**
    * Files saved by an editor that hadn't loaded incoming changes. They have those changes again.

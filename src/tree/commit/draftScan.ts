@@ -2,7 +2,6 @@
 import type { OpSink } from '../../repo/draft.js';
 import { writePrivateRecord } from '../private/record.js';
 import { rememberRefusedSecrets } from '../scan/refusedSecrets.js';
-import { withoutChanges } from '../scan/leftOut.js';
 import { withoutMassChange } from '../scan/massChange.js';
 import { storeOpenFileWaits } from '../scan/openFiles.js';
 import { noteScannedOwners } from '../snapshot/owners.js';
@@ -10,15 +9,14 @@ import type { WritePlanInput } from '../write/plan.js';
 import { checkDraft } from './checkDraft.js';
 import type { CommitOptions } from './commitTypes.js';
 import { requireMatch } from './fallbacks.js';
-import { findChanges } from './findChanges.js';
 import { besideHeldEdits } from './heldEdits.js';
-import { checkScan, doubtedNewPaths } from './hookPoints.js';
-import { besidePendingCommits } from './pendingParts.js';
-import { permittedChanges } from './permittedChanges.js';
+import { checkScan } from './hookPoints.js';
+import { pendingPartsAmong } from './pendingParts.js';
 import { addScanToDraft } from './record.js';
 import { findRevertedPaths } from './revertedFiles.js';
-import { besideStaleSaves } from './staleSavePolicy.js';
+import { isLiteral, storeHeldSaves } from './staleSavePolicy.js';
 import type { WorkCopy, WorkCopyOptions } from './workCopy.js';
+import { findMeantChanges, holdChanges } from './holdSteps.js';
 
 /** Needs the writer lock. Commits nothing, so a failure in any step leaves the history as it was. */
 export async function draftChangesOnDisk(
@@ -37,8 +35,9 @@ export async function draftChangesOnDisk(
   const isFull = draft.whole || options.save === 'automatic';
   const memory = options.under ? undefined : await work.keeper?.recall(state.entries, isFull);
   const selection = { ...options, keepsPaths: draft.whole, schema, memory };
-  const { found, moves, unsynced, privateRecord, waits, secrets } =
-    await replica.progress.interruptible(() => findChanges(places, selection, true));
+  const folder = { work, state, guard };
+  const changes = await findMeantChanges(folder, selection);
+  const { found, moves, unsynced, privateRecord, waits, secrets } = changes;
 
   // Store what the scan has learnt first, because it holds even if a later step fails.
   await writePrivateRecord(storage, privateRecord);
@@ -47,19 +46,10 @@ export async function draftChangesOnDisk(
   options.onUnsynced?.(unsynced);
 
   // Leave out what must stay here. A mass change is counted without that, but with what only waits for it.
-  const meant = options.force ? found : (guard?.(state, found, moves) ?? found);
-  const isUsers =
-    options.named === true || options.unattended === true || options.automatic === true;
-  const doubted =
-    isUsers && !options.force ? doubtedNewPaths(work, { found: meant, moves }, options) : [];
-  const undoubted = withoutChanges({ found: meant, moves }, doubted);
-  const permitted = permittedChanges(work, state, undoubted, options);
-  const { pending, ...free } = await besidePendingCommits(places, permitted, options);
-  // A strong commit has asked about its saves before, since it can't leave a file out.
-  const isLiteral = options.force === true || options.restored !== undefined || draft.whole;
-  const { opened, ...fresh } = isLiteral
-    ? { ...free, opened: new Map() }
-    : await besideStaleSaves(work, input, free, options);
+  const { held, pending } = await pendingPartsAmong(places, changes, options);
+  const known = [...held, ...(options.heldBefore ?? [])];
+  const { saves, ...fresh } = await holdChanges(folder, changes, selection, known);
+  if (!isLiteral(selection)) await storeHeldSaves(input, changes, saves, options.under);
   const { heldBack, ...limited } = await withoutMassChange(storage, state.entries, fresh, options);
   const taken =
     options.automatic === true && !draft.whole
@@ -67,7 +57,7 @@ export async function draftChangesOnDisk(
       : limited;
 
   // Make the ops and check them. The user's hook runs after the reading, so a save during it shows.
-  const recorded = await addScanToDraft(input, draft, options, taken, secrets, opened);
+  const recorded = await addScanToDraft(input, draft, options, taken, secrets, saves.opened);
   const { refused } = recorded;
   await rememberRefusedSecrets(storage, secrets.refused);
   const mismatched = requireMatch(options, await checkDraft(places, draft, recorded));

@@ -11,8 +11,9 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { rendersToRecordedHash } from '../write/upToDate.js';
 import type { DraftFaults } from './checkDraft.js';
 import type { CommitOptions, Fallback } from './commitTypes.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
-const FALLBACKS: readonly Fallback[] = ['whole text', 'bytes', 'left out'];
+const FALLBACKS: readonly Fallback[] = ['whole text', 'bytes'];
 const LEFT_OUT =
   'a bug in wn would change it in a commit; the file is untouched; please report this, with the output of: wn --version';
 
@@ -31,8 +32,7 @@ export function requireMatch(
   { mismatched, corrected }: DraftFaults,
 ): readonly string[] {
   if (mismatched.length > 0) throw new MismatchError(mismatched);
-  const saved = [...fallbacks].flatMap(([path, way]) => (way === 'left out' ? [] : path));
-  return [...new Set([...corrected, ...saved])];
+  return [...new Set([...corrected, ...fallbacks.keys()])];
 }
 
 /** Repeats `attempt` until no file is mismatched. An attempt that fails must leave nothing behind. */
@@ -41,15 +41,20 @@ export async function withFallbacks<T>(
   attempt: (options: CommitOptions) => Promise<T>,
 ): Promise<T> {
   const fallbacks = new Map<string, Fallback>();
+  const held = new Map<string, HeldPath>();
   for (;;) {
     try {
-      return await attempt({ ...options, fallbacks });
+      return await attempt({ ...options, fallbacks, heldBefore: [...held.values()] });
     } catch (error) {
       if (!(error instanceof MismatchError)) throw error;
       for (const path of error.paths) {
         const next = FALLBACKS[FALLBACKS.findIndex((way) => way === fallbacks.get(path)) + 1];
-        if (next === undefined) throw error;
-        fallbacks.set(path, next);
+        if (held.has(path)) throw error;
+        if (next !== undefined) fallbacks.set(path, next);
+        else {
+          fallbacks.delete(path);
+          held.set(path, heldPath('bug', path, LEFT_OUT));
+        }
       }
     }
   }
@@ -72,10 +77,6 @@ export function readContentToCommit(
   node: NodeId | null,
 ): ReturnType<typeof readScannedContent> {
   const fallback = reading.options.fallbacks?.get(item.path);
-  if (fallback === 'left out') {
-    reading.refused.push({ path: item.path, why: LEFT_OUT });
-    return null;
-  }
   if (fallback !== 'bytes') return readScannedContent(reading, item, node);
   const schema = new Schema([]).withDefaultMerge(() => 'whole');
   return readScannedContent({ ...reading, schema }, item, node);

@@ -6,14 +6,10 @@ import { textOfEntry } from '../text/editedBase.js';
 import { readForDecoding } from '../text/fileBytes.js';
 import { withoutCaseCollisions } from '../write/caseCollisions.js';
 import { isAtOrBelow } from '../paths/names.js';
-import {
-  isStoppedByGuard,
-  withoutLargeOrSecret,
-  withSecretEditsRefused,
-} from '../scan/accidents.js';
+import { isStoppedByGuard, withoutLargeOrSecret } from '../scan/accidents.js';
 import { withoutWaitingLinks } from '../scan/waitingLinks.js';
 import { outlineReader } from '../scan/readContent.js';
-import { markReportedRenames, withoutLeftOutDeletes } from '../scan/leftOut.js';
+import { withoutLeftOutDeletes } from '../scan/leftOut.js';
 import { findMoves } from '../identity/findMoves.js';
 import { withReturned, type FindingsWithReturned } from './findReturned.js';
 import type { Findings } from '../scan/moves.js';
@@ -38,14 +34,14 @@ import { affectsOtherFiles } from '../write/batches.js';
 import type { Schema } from '../fields/schema.js';
 import type { RestoredFiles } from './revival.js';
 import type { SaveKind } from './saveRecord.js';
-import { withoutUnreadable } from './unreadableFiles.js';
 import { ScanSecrets } from '../scan/scanSecrets.js';
+import { HOLDS } from '../paths/holds.js';
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'commitsEachSave'>;
 
-interface FindOptions extends ChangeSelection {
+export interface FindOptions extends ChangeSelection {
   readonly restored?: RestoredFiles;
-  /** If set, files are left out that other devices couldn't read. It says which keys are fields. */
+  /** Set for a commit, which reads the new files itself. */
   readonly schema?: Schema;
   readonly memory?: ScanMemory | undefined;
   readonly save?: SaveKind;
@@ -65,7 +61,6 @@ export interface FoundChanges extends Findings {
 export function findChanges(
   places: Places,
   selection: FindOptions,
-  isForCommit = false,
   exposed: readonly KeptPath[] = [],
 ): FoundChanges {
   const { replica, dir, state } = places;
@@ -74,7 +69,7 @@ export function findChanges(
     nowMs: replica.ports.clock.wallMs(),
     ...(under && { under }),
     memory,
-    ...(isForCommit && { leavesNewUnread: true, outline: outlineReader(places) }),
+    ...(schema && { leavesNewUnread: true, outline: outlineReader(places) }),
     isDeleted: ({ node }: TreeEntry) => !replica.view.record(node).shown,
     progress: (files: number) => replica.progress.show('looking', files),
   };
@@ -97,19 +92,19 @@ export function findChanges(
   const paired = movesIn(places, closed, selection);
   const { found } = paired;
   const toKeep = exposed.length > 0 ? [] : exposedByMoves(places, found, paired.moves, selection);
-  if (toKeep.length > 0) return findChanges(places, selection, isForCommit, toKeep);
+  if (toKeep.length > 0) return findChanges(places, selection, toKeep);
   let returned: FindingsWithReturned | undefined;
   const isReturned = (path: string): boolean =>
     (returned ??= withReturned(places, paired)).returned.has(path);
   const secrets = new ScanSecrets(places, paired, selection);
   const guards = { ...places, secrets, isReturned };
   const guarded = withoutLargeOrSecret(guards, paired, selection);
-  const meant = withSecretEditsRefused(secrets, guarded, isForCommit);
-  const readable = schema ? withoutUnreadable({ ...places, schema }, meant) : meant;
   let leftOut: ReadonlySet<string> | undefined;
-  const taken = withoutWaitingLinks(places, readable, (path) => {
+  const taken = withoutWaitingLinks(places, guarded, (path) => {
     leftOut ??= new Set([
-      ...readable.found.refused.flatMap((each) => (each.lasting ? [] : each.path)),
+      ...guarded.found.refused.flatMap(({ path, reason }) =>
+        HOLDS[reason].fails === 'each' ? path : [],
+      ),
       ...record.kept.flatMap((each) => (each.pin === undefined ? each.path : [])),
     ]);
     return isAtOrBelow(path, leftOut) || isStoppedByGuard(guards, path, selection);
@@ -119,15 +114,17 @@ export function findChanges(
     taken,
     (rest) => movesIn(places, rest, selection).moves,
   );
-  const { refused, renamed } = markReportedRenames(findings.found.refused, record.renamed, under);
   const silent = new Set(waits.flatMap((wait) => (hasLasted(wait, nowMs) ? [] : wait[0])));
   return {
-    found: { ...findings.found, refused: refused.filter(({ path }) => !silent.has(path)) },
+    found: {
+      ...findings.found,
+      refused: findings.found.refused.filter(({ path }) => !silent.has(path)),
+    },
     waits,
     secrets,
     moves: findings.moves,
     unsynced: all.unsynced,
-    privateRecord: { ...record, renamed },
+    privateRecord: record,
   };
 }
 

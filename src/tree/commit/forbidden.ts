@@ -11,12 +11,13 @@ import { followedTagName } from '../../repo/config/api.js';
 import { denied } from '../../repo/rights/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { dropHint } from '../follow/followedTag.js';
-import { deletedEntries } from '../scan/leftOut.js';
+import { deletedEntries, withoutHeld } from '../scan/leftOut.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { DetectedMoves, Findings } from '../scan/moves.js';
-import { baseName, parentPath, type SkippedPath, skippedPath } from '../paths/names.js';
+import { baseName, parentPath } from '../paths/names.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { WritePlanInput } from '../write/plan.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 type RightsInput = Pick<WritePlanInput, 'replica' | 'state'>;
 
@@ -29,21 +30,15 @@ export function withoutForbiddenChanges(
   findings: Findings,
   leavesAll = false,
 ): ScanResult {
-  const { replica } = places;
-  const { found } = findings;
-  const refused = new Map(forbiddenChanges(places, findings).map((each) => [each.path, each]));
-  if (refused.size > 0 && !leavesAll) requireAnyRight(replica, [...refused.values()]);
-  const isWithin = ({ path }: { readonly path: string }): boolean => !refused.has(path);
-  return {
-    ...found,
-    added: found.added.filter(isWithin),
-    modified: found.modified.filter(isWithin),
-    vanished: found.vanished.filter(isWithin),
-    refused: [...found.refused, ...refused.values()],
-  };
+  const held = forbiddenChanges(places, findings);
+  if (held.length === 0) return findings.found;
+  if (!leavesAll) requireAnyRight(places.replica, held);
+  const paths = new Set(held.map(({ path }) => path));
+  const found = withoutHeld(findings.found, held);
+  return { ...found, vanished: found.vanished.filter(({ path }) => !paths.has(path)) };
 }
 
-function requireAnyRight(replica: Replica, refused: readonly SkippedPath[]): void {
+function requireAnyRight(replica: Replica, refused: readonly HeldPath[]): void {
   const tag = followedTagName(replica.config);
   if (tag !== null) {
     throw new WnError('denied', commitsNothing(tag), {
@@ -64,14 +59,15 @@ function requireAnyRight(replica: Replica, refused: readonly SkippedPath[]): voi
 }
 
 /** Changes that no right of this device allows, each with a way to resolve it. */
-export function forbiddenChanges(places: RightsInput, findings: Findings): readonly SkippedPath[] {
+function forbiddenChanges(places: RightsInput, findings: Findings): readonly HeldPath[] {
   const { replica, state } = places;
   const [{ found }, { moved }] = [findings, findings.moves];
   const changes = found.added.length + found.modified.length + found.vanished.length;
   const tag = followedTagName(replica.config);
   if (tag !== null) {
-    return [...found.added, ...found.modified, ...found.vanished].map(({ path }) =>
-      skippedPath(path, { message: commitsNothing(tag), repair: dropHint(replica, path) }),
+    const all = [...found.added, ...found.modified, ...found.vanished];
+    return [...new Set(all.map(({ path }) => path))].map((path) =>
+      heldPath('denied', path, { message: commitsNothing(tag), repair: dropHint(replica, path) }),
     );
   }
   if (changes === 0 || replica.author.may(FILE_CHANGE_RIGHTS, [replica.root])) return [];
@@ -83,7 +79,9 @@ export function forbiddenChanges(places: RightsInput, findings: Findings): reado
     }),
     ...deletedEntries(findings).map((entry) => [entry.path, whyNotDeleted(places, entry)] as const),
   ];
-  return judged.flatMap(([path, why]) => (why === null ? [] : [skippedPath(path, why)]));
+  const held = judged.flatMap(([path, why]) => (why === null ? [] : heldPath('denied', path, why)));
+  // A file may have taken the place of a deleted one.
+  return [...new Map(held.map((each) => [each.path, each])).values()];
 }
 
 function commitsNothing(tag: string): string {

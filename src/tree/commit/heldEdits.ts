@@ -3,13 +3,13 @@
  * settings wait together, because a proxy's new port belongs with the setting of its server.
  */
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
-import { adviceOf, orNull } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { isProgramFile } from '../text/programContent.js';
-import { baseName, matchesPathFilter, skippedPath, type SkippedPath } from '../paths/names.js';
+import { baseName, matchesPathFilter } from '../paths/names.js';
 import { isSameFile, outermostMovedFolder, withoutChanges } from '../scan/leftOut.js';
 import type { Findings } from '../scan/moves.js';
 import { uncommittedChangesOf, type UncommittedChange } from '../scan/uncommitted.js';
@@ -18,6 +18,7 @@ import type { TrackedFolder } from '../write/plan.js';
 import { changesNeedingStrong, type Files } from './boundFiles.js';
 import type { CommitOptions } from './commitTypes.js';
 import { findRevertingPaths } from './revertedFiles.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 const RECORD_PATH = 'tree/held-edits.json';
 const PATHS_IN_HINT_MAX = 10;
@@ -47,7 +48,7 @@ export function lastingHolds({ replica, dir, state }: TrackedFolder): readonly H
 }
 
 /** For `wn status`: what the last automatic commit has held, as far as the reason still holds. */
-export function heldEditsAmong(places: TrackedFolder, under?: readonly string[]): SkippedPath[] {
+export function heldEditsAmong(places: TrackedFolder, under?: readonly string[]): HeldPath[] {
   return explained(lastingHolds(places)).filter(({ path }) => matchesPathFilter(path, under));
 }
 
@@ -77,8 +78,7 @@ export async function besideHeldEdits(
   };
 
   const refused = findings.found.refused.filter(
-    ({ guard, why }) =>
-      guard === 'secret' || guard === 'stale' || adviceOf(why).cause === 'pending',
+    ({ reason }) => reason === 'secret' || reason === 'stale_save' || reason === 'pending_commit',
   );
   const causes = [...refused.map(({ path }) => path), ...needsStrong, ...older].filter(isProgram);
   const held: HeldEdit[] = [
@@ -157,7 +157,7 @@ function stemAndEnding(path: string): readonly [string, string] {
 }
 
 /** Leaves out the causes, which have their own reason, and what waits for a cause that has ended. */
-function explained(held: readonly HeldEdit[]): SkippedPath[] {
+function explained(held: readonly HeldEdit[]): HeldPath[] {
   const causes = held.flatMap(({ path, is }) => (is === 'cause' ? path : []));
   const awaited = firstFew(causes);
   const all = [...new Set(held.flatMap((each) => (each.is === 'waiting' ? each.names : [])))];
@@ -170,20 +170,20 @@ function explained(held: readonly HeldEdit[]): SkippedPath[] {
         const names = (all.length > PATHS_IN_HINT_MAX ? each.names : all).map(workspacePath);
         const message = `must wait for ${awaited}, so that nobody gets half of a change`;
         const repair = say`to commit without waiting: ${wn('commit', names)}`;
-        return { ...skippedPath(path, { message, repair }), waitsFor: causes[0]! };
+        return { ...heldPath('waits_for_edit', path, { message, repair }), waitsFor: causes[0]! };
       }
       case 'older':
-        return skippedPath(path, {
+        return heldPath('older_copy', path, {
           message: 'is from an older copy, and may take back a change of another device',
           repair: say`to get the newest version back: ${wn('restore', [file])}; if you mean it: ${wn('commit', [file])}`,
         });
       case 'returned':
-        return skippedPath(path, {
+        return heldPath('older_copy', path, {
           message: 'is from an older copy, and another device has deleted it since',
           repair: say`delete it again; or if you mean it: ${wn('commit', [file])}`,
         });
       case 'successor':
-        return skippedPath(path, {
+        return heldPath('strong_renamed', path, {
           message: `may be the strong file ${each.of} under a new name`,
           repair: say`if so: ${wn('commit', { strong: true }, [workspacePath(each.of), file])}; otherwise: ${wn('commit', [file])}`,
         });
@@ -196,7 +196,7 @@ function explained(held: readonly HeldEdit[]): SkippedPath[] {
 /** Those of the paths that automatic commits won't send, although nothing is wrong with themselves. */
 export function waitingForOthers(
   { replica, state }: TrackedFolder,
-  leftOut: readonly SkippedPath[],
+  leftOut: readonly HeldPath[],
   paths: readonly string[],
 ): readonly string[] {
   const isProgram = (path: string): boolean => {

@@ -7,12 +7,7 @@ import type { StrongEffect, StrongWrite } from '../../core/model/strong.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
-import {
-  type SkippedPath,
-  foldersAboveAny,
-  isAtOrBelow,
-  isBelowAnyFolder,
-} from '../paths/names.js';
+import { foldersAboveAny, isAtOrBelow, isBelowAnyFolder } from '../paths/names.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { MaterialiseResult } from '../write/materialise.js';
@@ -21,6 +16,7 @@ import type { WorkCopy } from './workCopy.js';
 import type { Findings } from '../scan/moves.js';
 import type { PathWithType } from '../scan/namedByRules.js';
 import type { ChangeSelection } from '../scan/selection.js';
+import type { HeldPath } from '../paths/holds.js';
 
 export interface WorkCopyHooks {
   /** True if commits must pass a check. */
@@ -33,7 +29,7 @@ export interface WorkCopyHooks {
   /** Checks a commit that is only in memory so far. Throws `check_failed`. */
   checkView(state: TreeState): Promise<void>;
   /** The paths that may be private, by what the user has set up outside of the workspace. */
-  doubtedPaths(dir: WorkDir, paths: readonly PathWithType[]): readonly SkippedPath[];
+  doubtedPaths(dir: WorkDir, paths: readonly PathWithType[]): readonly HeldPath[];
   /** Called before these files change. */
   noteArrival(paths: readonly string[]): Promise<void>;
 }
@@ -67,7 +63,7 @@ export async function untilCheckedAsRead<T>(commit: () => Promise<T>): Promise<T
 export async function checkScan(
   { hooks, dir }: { readonly hooks: WorkCopyHooks | null; readonly dir: WorkDir },
   { added, modified, vanished }: ScanResult,
-  refused: readonly SkippedPath[],
+  refused: readonly HeldPath[],
 ): Promise<void> {
   if (hooks?.checks !== true) return;
   const leftOut = new Set(refused.map(({ path }) => path));
@@ -86,7 +82,7 @@ export function doubtedNewPaths(
   { hooks, dir }: Pick<WorkCopy, 'hooks' | 'dir'>,
   { found, moves }: Findings,
   { under = [], named = false }: ChangeSelection,
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   const added = found.added.filter(({ path }) => !moves.moved.has(path));
   const doubted = added.length === 0 ? [] : (hooks?.doubtedPaths(dir, added) ?? []);
   if (doubted.length === 0) return [];

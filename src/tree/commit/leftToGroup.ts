@@ -6,9 +6,9 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { editsOwnedField } from '../text/editedFields.js';
 import { LOST_A_RACE, toDecideAt, UnmergedFileError } from './lostRace.js';
 import type { RecordState } from './record.js';
-import { skippedPath } from '../paths/names.js';
 import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
+import { heldPath } from '../paths/holds.js';
 
 /**
  * The edit has lost a race against a strong delete, so a strong commit throws `conflict`. A save
@@ -43,9 +43,7 @@ export function refusesOwned(
 }
 
 export function leaveOutDisputed({ refused }: RecordState, path: string): void {
-  refused.push(
-    skippedPath(path, { message: LOST_A_RACE, repair: toDecideAt(path), cause: 'race' }),
-  );
+  refused.push(heldPath('lost_race', path, { message: LOST_A_RACE, repair: toDecideAt(path) }));
 }
 
 /** A file that the group has made or changed at the path of a new one, and that waits to be written. */

@@ -5,8 +5,7 @@
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
-import { foldersAboveAny, skippedPath, type SkippedPath } from '../paths/names.js';
-import { withoutChanges } from '../scan/leftOut.js';
+import { foldersAboveAny } from '../paths/names.js';
 import type { Findings } from '../scan/moves.js';
 import { uncommittedChangesOf } from '../scan/uncommitted.js';
 import type { TrackedFolder } from '../write/plan.js';
@@ -19,6 +18,7 @@ import {
   type FileOfCommit,
 } from '../race/pendingCommits.js';
 import { findPendingCommits, mayBeChangedTest } from './pendingFiles.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** What a commit has taken of a pending one. */
 export interface PendingPart {
@@ -31,19 +31,26 @@ export interface PendingPart {
 export function inPendingCommit(
   path: string,
   repair: UserText = say`to see how to commit or drop it: ${wn('status')}`,
-): SkippedPath {
-  return skippedPath(path, { message: 'is part of a pending commit', repair, cause: 'pending' });
+): HeldPath {
+  return heldPath('pending_commit', path, { message: 'is part of a pending commit', repair });
 }
 
-/** The findings that a commit may take, and the pending commits with their changed files. Needs the lock. */
-export async function besidePendingCommits(
+interface PendingParts {
+  /** The files that an automatic commit leaves out. */
+  readonly held: readonly HeldPath[];
+  /** For other commits: the pending ones, with their changed files. */
+  readonly pending: readonly PendingCommit[];
+}
+
+/** Needs the lock. */
+export async function pendingPartsAmong(
   places: TrackedFolder,
   findings: Findings,
   { under, automatic = false, repeats }: CommitOptions,
-): Promise<Findings & { readonly pending: readonly PendingCommit[] }> {
+): Promise<PendingParts> {
   const { storage } = places.replica.ports;
   const all = await findPendingCommits(places, () => uncommittedChangesOf(findings));
-  if (all.length === 0) return { ...findings, pending: [] };
+  if (all.length === 0) return { held: [], pending: [] };
   const byId = new Map(all.map(({ commit }) => [commit.id, commit]));
   // Only a full scan can tell what has become of a vanished file.
   if (under === undefined) await changePendingCommits(storage, (one) => byId.get(one.id) ?? one);
@@ -53,20 +60,14 @@ export async function besidePendingCommits(
     // The rename of a folder waits for its files anyway, and gets its own reason.
     const folders = foldersAboveAny(held);
     const files = [...held].filter((path) => !folders.has(path)).sort();
-    return {
-      ...withoutChanges(
-        findings,
-        files.map((path) => inPendingCommit(path)),
-      ),
-      pending: [],
-    };
+    return { held: files.map((path) => inPendingCommit(path)), pending: [] };
   }
   const isChanged = mayBeChangedTest(places);
   const pending = all.map(({ commit }) => ({ ...commit, files: commit.files.filter(isChanged) }));
-  return { ...findings, pending: repeats === undefined ? pending : [] };
+  return { held: [], pending: repeats === undefined ? pending : [] };
 }
 
-/** Call it after a typed commit, with what `besidePendingCommits` has returned. */
+/** Call it after a typed commit, with what `pendingPartsAmong` has returned. */
 export async function endCommittedParts(
   places: TrackedFolder,
   pending: readonly PendingCommit[],

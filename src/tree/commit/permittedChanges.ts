@@ -12,7 +12,7 @@ export function permittedChanges(
   { replica, shown }: { readonly replica: Replica; readonly shown: Replica },
   state: TreeState,
   findings: Findings,
-  { restored, undeleted, only, ...options }: CommitOptions,
+  { restored, undeleted, only, ...options }: Omit<CommitOptions, 'message'>,
 ): Findings {
   const { found, moves } = only === undefined ? findings : findingsAt(findings, only);
   // A restore must not fail because of files that it didn't write.

@@ -2,7 +2,7 @@
 import { nonEmpty } from '../../core/collections.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { keptBackIn } from '../private/keptBack.js';
-import { deletedEntries, withoutChanges } from '../scan/leftOut.js';
+import { deletedEntries } from '../scan/leftOut.js';
 import { packageFoldersAmong } from '../scan/packageFolders.js';
 import type { ScanResult } from '../scan/scan.js';
 import {
@@ -14,13 +14,9 @@ import { explainIgnored } from '../scan/whyIgnored.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { ScanGuard } from './commitTypes.js';
-import { findChanges } from './findChanges.js';
-import { forbiddenChanges } from './forbidden.js';
-import { doubtedNewPaths } from './hookPoints.js';
-import { findHeldSaves, leftOutAsStale } from './staleSavePolicy.js';
 import type { TreeStateCache } from './treeStateCache.js';
-import { unreadableFiles } from './unreadableFiles.js';
 import type { WorkCopy } from './workCopy.js';
+import { findMeantChanges, holdChanges } from './holdSteps.js';
 
 export interface StatusOptions {
   /** The scan doesn't rely on file notifications. */
@@ -50,34 +46,30 @@ export async function readStatus(
   const [{ progress }, schema] = [replica, work.schemaInForce()];
   const memory = under ? undefined : await work.keeper?.recall(state.entries, isFull);
   const { lastNumber } = state;
-  const { unsynced, found, moves, privateRecord } = await progress.interruptible(() =>
-    findChanges({ replica, dir, state }, { ...(under && { under }), memory, isGlance }),
-  );
+  const folder = { work, state, guard };
+  const options = { ...(under && { under }), memory, isGlance, isStatus: true as const };
+  const meant = await findMeantChanges(folder, options);
+  const { unsynced, found, moves, privateRecord } = meant;
   if (isGlance) await states.tryStore(state, lastNumber, stampsToKeep(state, found, under));
-  const guarded = { found: guard?.(state, found, moves) ?? found, moves };
-  const limited = withoutChanges(guarded, doubtedNewPaths(work, guarded, {})).found;
-  const isLong = limited.added.length + limited.modified.length > ITEMS_PER_STEP;
-  const findInvalid = () => invalidFilesAfter({ dir, state, schema }, limited, under);
+  const { refused } = (await holdChanges(folder, meant, { ...options, leavesAll: true })).found;
+  const isLong = found.added.length + found.modified.length > ITEMS_PER_STEP;
+  const findInvalid = () => invalidFilesAfter({ dir, state, schema }, found, under);
   // If others have deleted a file, too, its delete is no change any more.
   const { shown } = work;
-  const vanished = deletedEntries({ found: limited, moves }).filter(
+  const vanished = deletedEntries({ found, moves }).filter(
     ({ node }) => shown.view.record(node).shown,
   );
-  const files = limited.added.filter(({ type }) => type !== 'folder');
+  const files = found.added.filter(({ type }) => type !== 'folder');
   const ignored = under
     ? explainIgnored(dir, state, [...under, ...unsynced, ...found.ignored])
     : [];
   const keptBack = keptBackIn(privateRecord, under);
-  const packages = packageFoldersAmong(limited.added, moves);
-  const changes = uncommittedChangesOf({ found: { ...limited, vanished }, moves });
+  const packages = packageFoldersAmong(found.added, moves);
+  const changes = uncommittedChangesOf({ found: { ...found, vanished }, moves });
   return {
     changes,
-    refused: [
-      ...limited.refused,
-      ...findHeldSaves({ replica, dir, state }, under, changes).map(leftOutAsStale),
-      ...unreadableFiles({ replica, dir, state, schema }, { found: limited, moves }),
-    ],
-    denied: forbiddenChanges({ replica: shown, state }, { found: limited, moves }),
+    refused: refused.filter(({ reason }) => reason !== 'denied'),
+    denied: refused.filter(({ reason }) => reason === 'denied'),
     lookalikes: found.lookalikes,
     ambiguous: moves.ambiguous,
     invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),

@@ -44,7 +44,7 @@ import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { keepEntry, planContent } from './recordContent.js';
 import { writePlaceChoices, type PlaceChoices } from '../race/placeChoices.js';
 import { recordMerged } from './recordMerged.js';
-import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
+import { baseName, parentPath, byPath } from '../paths/names.js';
 import { whyDeleteIgnored, withStrongCommitHints, type StrongNeed } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
 import { currentBase, isPrivateNode } from '../text/renderFile.js';
@@ -55,13 +55,14 @@ import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
 import { isPlaceholder } from '../identity/untitledNotes.js';
 import type { ScanSecrets } from '../scan/scanSecrets.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /**
  * Changes to the tree state, to store once the draft is committed. The bases of edited texts are
  * only known then (`rebased`).
  */
 export interface ScanToDraftResult extends TreeStateChanges {
-  readonly refused: readonly SkippedPath[];
+  readonly refused: readonly HeldPath[];
   /**
    * Files saved by an editor that hadn't loaded incoming changes. The commit keeps those changes.
    */
@@ -133,7 +134,7 @@ function begin(
   };
 }
 
-/** Adds the operations of a scan to a draft, and stores new blobs. For `opened`, see `FindingsWithOpened`. */
+/** Adds the operations of a scan to a draft, and stores new blobs. For `opened`, see `SaveVerdicts`. */
 export async function addScanToDraft(
   input: WritePlanInput,
   draft: OpSink,
@@ -191,7 +192,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
   const { path, type } = item;
   const parent = folderAt(recording, parentPath(path));
   if (parent === null) {
-    recording.refused.push({ path, why: 'its folder was refused' });
+    recording.refused.push(heldPath('waits_for_path', path, 'its folder was refused'));
     return;
   }
   const former = recording.returned.get(path);

@@ -9,9 +9,9 @@ import type { NodeId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
 import { decodeText, encodeText } from '../../core/text/textForm.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
-import { matchesPathFilter, skippedPath, type SkippedPath } from '../paths/names.js';
+import { matchesPathFilter } from '../paths/names.js';
 import { nodesWithRaceNotes } from '../race/raceNotes.js';
-import { deletedEntries, withoutChanges } from '../scan/leftOut.js';
+import { deletedEntries } from '../scan/leftOut.js';
 import type { Findings } from '../scan/moves.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { BaseVersion } from '../snapshot/entry.js';
@@ -26,9 +26,10 @@ import {
   replacedBasesOfAnyAge,
 } from '../text/staleSave.js';
 import type { TrackedFolder, WritePlanInput } from '../write/plan.js';
-import { changesNeedingStrong, type Files } from './boundFiles.js';
-import type { CommitOptions } from './commitTypes.js';
+import { changesNeedingStrong } from './boundFiles.js';
 import type { WorkCopy } from './workCopy.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
+import type { HoldOptions } from './holdSteps.js';
 
 export const LACKS_CHANGES =
   'lacks changes of another device, so your editor may have shown an old version';
@@ -36,30 +37,36 @@ export const LACKS_CHANGES =
 /** They show the held files that were renamed since. */
 type Changes = readonly UncommittedChange[];
 
-export interface FindingsWithOpened extends Findings {
+export interface SaveVerdicts {
+  readonly held: readonly OldBufferSave[];
   /** The files that count as edits of these older versions, so that what they lack comes back. */
   readonly opened: ReadonlyMap<NodeId, BaseVersion>;
 }
 
-/** For an ordinary commit that doesn't take files literally. Needs the lock. */
-export async function besideStaleSaves(
-  work: Files,
-  input: WritePlanInput,
+/** Stores nothing. */
+export async function judgeSaves(
+  work: WorkCopy,
+  input: TrackedFolder & Pick<WritePlanInput, 'schema'>,
   findings: Findings,
-  { under, save: kind, staleSaveAnswers }: CommitOptions,
-): Promise<FindingsWithOpened> {
+  options: HoldOptions,
+): Promise<SaveVerdicts> {
+  const { save: kind, staleSaveAnswers } = options;
   const { replica, dir, state, schema } = input;
   const { storage } = replica.ports;
   const { found, moves } = findings;
   const opened = new Map<NodeId, BaseVersion>();
   const earlier = readHeldSaves(storage);
   // The hint for a secret has `--force`, so the user must learn what else that would commit.
-  const withSecret = found.refused.flatMap(({ path, guard }) =>
-    guard === 'secret' ? { path, type: 'file', bytes: undefined } : [],
+  const withSecret = found.refused.flatMap(({ path, reason }) =>
+    reason === 'secret' ? { path, type: 'file', bytes: undefined } : [],
   );
   const edited = [...found.modified, ...withSecret];
-  if (edited.length + earlier.length === 0) return { ...findings, opened };
-  const replaced = readReplacedVersions(storage, input.nowMs(), input.commitsEachSave);
+  if (isLiteral(options) || edited.length + earlier.length === 0) return { held: [], opened };
+  const replaced = readReplacedVersions(
+    storage,
+    replica.ports.clock.wallMs(),
+    work.commitsEachSave,
+  );
   const raced = await nodesWithRaceNotes(storage);
   const stale: OldBufferSave[] = [];
   const renamed = found.added.filter(({ path }) => earlier.length > 0 && moves.moved.has(path));
@@ -84,8 +91,25 @@ export async function besideStaleSaves(
   // The hint for a strong file leads to the same question.
   const changes = stale.map(({ path }) => ({ path, change: 'modified' as const }));
   const strong = new Set(changesNeedingStrong(work, state, changes).map(({ path }) => path));
-  const held = stale.filter(({ path }) => !strong.has(path));
+  return { held: stale.filter(({ path }) => !strong.has(path)), opened };
+}
 
+/** A strong commit has asked about its saves before, since it can't leave a file out. */
+export function isLiteral({ force, restored, keepsPaths }: HoldOptions): boolean {
+  return force === true || restored !== undefined || keepsPaths === true;
+}
+
+/** Needs the lock. */
+export async function storeHeldSaves(
+  input: WritePlanInput,
+  findings: Findings,
+  { held }: SaveVerdicts,
+  under: readonly string[] | undefined,
+): Promise<void> {
+  const { replica, dir, state } = input;
+  const { storage } = replica.ports;
+  if (held.length + readHeldSaves(storage).length === 0) return;
+  const replaced = readReplacedVersions(storage, input.nowMs(), input.commitsEachSave);
   // A hold ends with the commit of its file, or here if the file is deleted or has its lines back.
   const deleted = new Set(deletedEntries(findings).map(({ node }) => node));
   await holdSaves(storage, held.map(heldSaveOf), ({ node, over, isPutBack }) => {
@@ -96,7 +120,6 @@ export async function besideStaleSaves(
       return true;
     return unlessDamaged(() => findOldBuffer(input, entry, replaced, false)) != null;
   });
-  return { ...withoutChanges(findings, held.map(leftOutAsStale)), opened };
 }
 
 /** Writes what a save lacks into its file. False if the user has changed the same place. */
@@ -128,10 +151,10 @@ export function watchForSameSaves(work: WorkCopy, saves: readonly OldBufferSave[
   });
 }
 
-export function leftOutAsStale({ path }: Pick<OldBufferSave, 'path'>): SkippedPath {
+export function leftOutAsStale({ path }: Pick<OldBufferSave, 'path'>): HeldPath {
   const file = [workspacePath(path)] as const;
   const repair = say`to see them: ${wn('conflicts', file)}; to put them back: ${wn('conflicts', file, { 'stale-save': 'restore' })}; if you mean it: ${wn('commit', file, { force: true })}`;
-  return { ...skippedPath(path, { message: LACKS_CHANGES, repair }), guard: 'stale' };
+  return heldPath('stale_save', path, { message: LACKS_CHANGES, repair });
 }
 
 /** The uncommitted saves at or below `under` that look like old buffers. Takes no lock. */

@@ -1,7 +1,7 @@
 /**
  * Finds the changed files that other devices couldn't use: a broken `wn.yaml`, an ignore file past a
  * limit, and notes with a field past a limit. A commit leaves them out, so that one such file doesn't
- * stop the others. For `wn status` and all that protects uncommitted work, they still count as changes.
+ * stop the others.
  */
 import { orNull, rethrowIfBug, type Advice } from '../../core/errors.js';
 import { REGISTER_BYTES_MAX } from '../../core/limits.js';
@@ -11,7 +11,6 @@ import { say } from '../../core/phrase.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import { checkFieldEdits } from '../fields/fieldLimits.js';
 import type { Schema } from '../fields/schema.js';
-import { type SkippedPath, skippedPath } from '../paths/names.js';
 import type { Findings } from '../scan/moves.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -22,16 +21,14 @@ import { parseSavedFile } from '../text/parseFile.js';
 import { supportsFields } from '../text/renderFields.js';
 import { renderDocumentAtPath } from '../text/renderFile.js';
 import type { WritePlanInput } from '../write/plan.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'schema'>;
 
 /** No shorter front matter reaches a limit, even if it has only numbers, which grow when encoded. */
 const SHORT_BYTES = REGISTER_BYTES_MAX / 4;
 
-export function unreadableFiles(
-  places: Places,
-  { found, moves }: Findings,
-): readonly SkippedPath[] {
+export function unreadableFiles(places: Places, { found, moves }: Findings): readonly HeldPath[] {
   const whyOf = (item: ScannedItem): Advice | null => {
     const { path } = item;
     if (path === SCHEMA_PATH) return whySchemaRefused(places);
@@ -47,18 +44,8 @@ export function unreadableFiles(
   };
   return [...found.added, ...found.modified].flatMap((item) => {
     const why = whyOf(item);
-    return why === null ? [] : skippedPath(item.path, why);
+    return why === null ? [] : heldPath('invalid', item.path, why);
   });
-}
-
-export function withoutUnreadable(places: Places, findings: Findings): Findings {
-  const [{ found }, unreadable] = [findings, unreadableFiles(places, findings)];
-  if (unreadable.length === 0) return findings;
-  const paths = new Set(unreadable.map(({ path }) => path));
-  const added = found.added.filter(({ path }) => !paths.has(path));
-  const modified = found.modified.filter(({ path }) => !paths.has(path));
-  const refused = [...found.refused, ...unreadable];
-  return { ...findings, found: { ...found, added, modified, refused } };
 }
 
 function whySchemaRefused({ dir }: Places): Advice | null {

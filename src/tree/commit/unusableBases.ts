@@ -6,6 +6,7 @@ import { DAMAGE_HINT } from '../../repo/log/api.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
 import { matchesEntryHash, textAt } from '../text/renderFile.js';
 import { type RecordState } from './record.js';
+import { heldPath } from '../paths/holds.js';
 
 /**
  * Leaves out and reports an edit of a text that lacked a commit's content (`formerTexts.ts`). No
@@ -25,7 +26,9 @@ export function refusesFormerText(
   if (!former.some(wasOnDisk) || wasOnDisk(textAt(replica, node, base.heads))) return false;
   const [shown, edited] = [workspacePath(entry.path), workspacePath(path)];
   const next = say`add what you want to keep from ${wn('show', [shown])}, then: ${wn('commit', { force: true }, [edited])}`;
-  refused.push({ path, why: say`it lacks text that a repair has brought back; ${next}` });
+  refused.push(
+    heldPath('damaged', path, say`it lacks text that a repair has brought back; ${next}`),
+  );
   return true;
 }
 
@@ -35,6 +38,6 @@ export function refusesDamagedText(
   { node, path, base }: TreeEntry,
 ): boolean {
   if (base === null || unlessDamaged(() => replica.view.text(node)) !== null) return false;
-  refused.push({ path, why: say`its last version is damaged here; ${DAMAGE_HINT}` });
+  refused.push(heldPath('damaged', path, say`its last version is damaged here; ${DAMAGE_HINT}`));
   return true;
 }

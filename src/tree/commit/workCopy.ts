@@ -65,7 +65,6 @@ import { noteStrongSentFiles } from '../text/strongSentFiles.js';
 import { reconcileExistingFiles } from './adoptFiles.js';
 import { rulesCheckFor } from './brokenRules.js';
 import type { TreeState } from '../snapshot/state.js';
-import { type SkippedPath } from '../paths/names.js';
 import { noteStaleSaves } from '../text/staleSaveNotes.js';
 import { mixingTest } from './replacement.js';
 import { readStatus, type StatusOptions } from './readStatus.js';
@@ -73,6 +72,7 @@ import { followMovedCommits } from './movedBases.js';
 import { failureOfUpdate, type UpdateFailure } from '../follow/writtenMove.js';
 import { fillWithoutSecrets } from './draftSecrets.js';
 import { secretCheckOf, type SecretCheck } from '../scan/secretCheck.js';
+import type { HeldPath, UnwrittenPath } from '../paths/holds.js';
 
 export type { CommitOptions, CommitOutcome, ScanGuard, StrongCommitInfo } from './commitTypes.js';
 
@@ -118,7 +118,7 @@ export class WorkCopy {
   updates = 0;
   updateFailure: UpdateFailure | null = null;
   /** Set while the files stay as they are, because those that a purge keeps haven't arrived. */
-  awaitedKeptFiles: SkippedPath | null = null;
+  awaitedKeptFiles: UnwrittenPath | null = null;
   private readonly states = new TreeStateCache(this);
   private parsed: { readonly text: string; readonly schema: Schema } | null = null;
   /** The lines of a batch share one check, which then reads Git's attributes only once. */
@@ -421,7 +421,7 @@ export class WorkCopy {
     draft: OpSink,
     change: CommitOptions | ((draft: OpSink) => void),
     finish?: () => Promise<void>,
-  ): Promise<readonly SkippedPath[]> {
+  ): Promise<readonly HeldPath[]> {
     await restampFutureCommits(this);
     return this.transact(async (state) => {
       await this.replica.author.ownLog();

@@ -2,10 +2,11 @@
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { RaceDispute } from './disputes.js';
-import { matchesPathFilter, parentPath, skippedPath, type SkippedPath } from '../paths/names.js';
+import { matchesPathFilter, parentPath } from '../paths/names.js';
 import type { Replica } from '../../repo/replica.js';
 import { listConflicts } from './conflicts.js';
 import { LOST_A_RACE, toDecideAt } from '../commit/lostRace.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** `path` is a file, or a folder whose disputes are all meant. */
 export function choicesAt(path: string): UserText {
@@ -58,22 +59,22 @@ export function filesForOneAnswer(
 }
 
 /** Why a commit leaves out the files of these disputes. Each hint decides only its own file. */
-export function leftOutAsDisputed(disputes: readonly RaceDispute[]): readonly SkippedPath[] {
+export function leftOutAsDisputed(disputes: readonly RaceDispute[]): readonly HeldPath[] {
   // A number that is taken can't be kept.
   const withNumbers = new Set(
     disputes.flatMap((each) => (passedNumberOf(each) === null ? [] : each.path)),
   );
   return [...new Set(disputes.map(({ path }) => path))].map((path) => {
     const repair = withNumbers.has(path) ? toDecideAt(path) : choicesAt(path);
-    return skippedPath(path, { message: LOST_A_RACE, repair, cause: 'race' });
+    return heldPath('lost_race', path, { message: LOST_A_RACE, repair });
   });
 }
 
 /** Gives the disputed files that a commit has left out their choices. */
 export function withDisputeHints(
-  refused: readonly SkippedPath[],
+  refused: readonly HeldPath[],
   disputes: readonly RaceDispute[],
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   const hints = new Map(leftOutAsDisputed(disputes).map((each) => [each.path, each]));
   return refused.map((each) => hints.get(each.path) ?? each);
 }

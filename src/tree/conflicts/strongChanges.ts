@@ -1,10 +1,9 @@
 /** The uncommitted changes that only the group can take, each with the user's next step. */
-import { adviceOf, orNull } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import { findPendingCommits } from '../commit/pendingFiles.js';
 import { inPendingCommit } from '../commit/pendingParts.js';
-import { skippedPath, type SkippedPath } from '../paths/names.js';
 import {
   filesForOneAnswer,
   leftOutAsDisputed,
@@ -13,9 +12,10 @@ import {
 } from './disputeHints.js';
 import { countDisputes, listDisputes, type RaceDispute } from './disputes.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 export interface StrongChanges {
-  readonly needStrong: readonly SkippedPath[];
+  readonly needStrong: readonly HeldPath[];
   /** The number of disputed places in them. */
   readonly disputes: number;
   /** Present if several files are disputed, and one answer can decide them all. */
@@ -52,13 +52,13 @@ export async function strongChangesAmong(
 /** What a commit has left out, after an exchange that may have moved those files or lost a race. */
 export async function leftOutAfterExchange(
   work: WorkCopyWithoutCommit,
-  before: readonly SkippedPath[],
+  before: readonly HeldPath[],
   disputes: readonly RaceDispute[],
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const refused = await withoutEndedPending(work, before);
   const state = await work.treeState();
   // A path that can't be read, as on a disk that is away, keeps its reason.
-  const isThere = ({ path }: SkippedPath): boolean =>
+  const isThere = ({ path }: HeldPath): boolean =>
     state.entries.has(path) || orNull(() => work.dir.stat(path) === null) !== true;
   if (refused.every(isThere))
     return withDisputeHints(await withReleasesExplained(work, refused), disputes);
@@ -71,9 +71,9 @@ export async function leftOutAfterExchange(
 /** The exchange may have brought the news that the group has accepted a pending commit. */
 async function withoutEndedPending(
   work: WorkCopyWithoutCommit,
-  refused: readonly SkippedPath[],
-): Promise<readonly SkippedPath[]> {
-  const wasPending = ({ why }: SkippedPath): boolean => adviceOf(why).cause === 'pending';
+  refused: readonly HeldPath[],
+): Promise<readonly HeldPath[]> {
+  const wasPending = ({ reason }: HeldPath): boolean => reason === 'pending_commit';
   if (!refused.some(wasPending)) return refused;
   const changed = new Set((await work.status()).changes.map(({ path }) => path));
   return refused.filter((each) => !wasPending(each) || changed.has(each.path));
@@ -82,11 +82,11 @@ async function withoutEndedPending(
 /** The hint for a strong commit would bind a file again whose release has just arrived. */
 async function withReleasesExplained(
   work: WorkCopyWithoutCommit,
-  refused: readonly SkippedPath[],
-): Promise<readonly SkippedPath[]> {
+  refused: readonly HeldPath[],
+): Promise<readonly HeldPath[]> {
   const { view } = work.replica;
-  const mayBeReleased = ({ path, why }: SkippedPath): boolean => {
-    const entry = adviceOf(why).cause === 'strong' && view.entry(path);
+  const mayBeReleased = ({ path, reason }: HeldPath): boolean => {
+    const entry = reason === 'needs_strong' && view.entry(path);
     const fields = entry ? view.record(entry.node).strong?.fields.values() : undefined;
     return [...(fields ?? [])].some(({ released }) => released !== null);
   };
@@ -97,7 +97,7 @@ async function withReleasesExplained(
   const repair = 'the next commit takes it';
   return refused.map((each) =>
     mayBeReleased(each) && !bound.has(each.path)
-      ? skippedPath(each.path, { message, repair })
+      ? heldPath('strong_released', each.path, { message, repair })
       : each,
   );
 }

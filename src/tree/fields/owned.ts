@@ -12,7 +12,7 @@ import { lastKnownPath } from '../paths/lastPath.js';
 import type { Schema } from './schema.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { skippedPath, type SkippedPath } from '../paths/names.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** Why writes to these paths would have no effect; null if they would have one. */
 export function whyWriteIgnored(
@@ -36,12 +36,12 @@ export interface StrongNeed {
 const PATHS_IN_HINT_MAX = 10;
 
 /** The hint names the files, since a strong commit of all changes would bind the others, too. */
-export function withStrongCommitHints(needs: readonly StrongNeed[]): readonly SkippedPath[] {
+export function withStrongCommitHints(needs: readonly StrongNeed[]): readonly HeldPath[] {
   return needs.map(({ path, message, owned }) => {
     const paths = needs.length > PATHS_IN_HINT_MAX ? [path] : needs.map((each) => each.path);
     const commit = say`commit that with: ${wn('commit', { strong: true }, paths.map(workspacePath))}`;
     const repair = owned === undefined ? commit : say`${commit}; ${releaseHint(path, owned)}`;
-    return skippedPath(path, { message, repair, cause: 'strong' });
+    return heldPath('needs_strong', path, { message, repair });
   });
 }
 

@@ -5,10 +5,10 @@
 import { settingOf } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { findTag, keepingOrders } from '../../repo/tags/api.js';
-import type { SkippedPath } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import type { UnwrittenPath } from '../paths/holds.js';
 
 /** Earlier versions never send the record, and without a tag no move can end the wait. */
 const WAIT_WITHOUT_TAG_MS = 10 * 60_000;
@@ -18,7 +18,7 @@ export function awaitedKeptFiles(
   replica: Replica,
   state: TreeState,
   tag: string | null,
-): SkippedPath | null {
+): UnwrittenPath | null {
   if (tag === null && settingOf(replica.config, 'publish.link') === '') return null;
   const known = tag === null ? 0 : findTag(replica, tag)?.state.purges;
   if (known === undefined) return null;
@@ -32,6 +32,7 @@ export function awaitedKeptFiles(
   const release = tag === null ? '' : say`${wn('tag', { force: true }, [tag])}, `;
   return {
     path: '.',
+    reason: 'waits_for_purge',
     why: say`the files that a purge keeps haven’t arrived, so all files wait; if that lasts, run on the device that purged: ${elsewhere(wn('commit'))}, ${release}${elsewhere(wn('sync'))}`,
   };
 }

@@ -5,7 +5,6 @@ import { INNER_REPOSITORY } from '../../core/innerRepository.js';
 import { say } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
 import { markFollowing } from '../../repo/config/api.js';
-import type { SkippedPath } from '../paths/names.js';
 import {
   findEditsInTheWay,
   putAside,
@@ -22,6 +21,7 @@ import { saveUnwrittenRecord } from '../write/unwrittenRecord.js';
 import { dropHint, replicaShowing, type FollowedTag } from './followedTag.js';
 import { ReleasedFiles } from './releasedFiles.js';
 import { lastWrite, noteWrite, type WriteResult } from './writtenMove.js';
+import { unwrittenPath, type UnwrittenPath } from '../paths/holds.js';
 
 const PUT_ASIDE_HINT = say`to have wn put such changes aside: ${wn('config', ['receive.localEdits', 'aside'])}`;
 
@@ -38,7 +38,7 @@ export async function writeTagged(
   if (opened instanceof WnError) {
     const why = messageAndHint(opened);
     await noteWrite(storage, key, opened.code === 'not_found' ? 'lacking' : 'unreadable');
-    return stayBehind(present.replica, [{ path: '.', why }]);
+    return stayBehind(present.replica, [unwrittenPath('tag_missing', '.', why)]);
   }
   const replica = replicaShowing(present.replica, opened.state);
   const input = { ...present, replica, isExact: true };
@@ -56,15 +56,18 @@ export async function writeTagged(
     await noteWrite(storage, key, 'blocked');
     return stayBehind(
       replica,
-      Array.from(found.repositories, (path) => ({ path, why })),
+      Array.from(found.repositories, (path) => unwrittenPath('inner_repository', path, why)),
     );
   }
   const paths = editedPathsOf(found);
   if (paths.length > 0 && !putsEditsAside(replica)) {
-    const unwritten = paths.map((path) => ({
-      path,
-      why: say`it was changed here, so all files stay behind the tag ${followed.name ?? ''}; ${dropHint(replica, path)}; ${PUT_ASIDE_HINT}`,
-    }));
+    const unwritten = paths.map((path) =>
+      unwrittenPath(
+        'edited',
+        path,
+        say`it was changed here, so all files stay behind the tag ${followed.name ?? ''}; ${dropHint(replica, path)}; ${PUT_ASIDE_HINT}`,
+      ),
+    );
     await noteWrite(storage, key, 'blocked');
     return stayBehind(replica, unwritten);
   }
@@ -138,19 +141,23 @@ function writeResultOf({ unwritten, waiting, incomplete }: MaterialiseResult): W
 /** Writes no file, and remembers the reasons. */
 export async function stayBehind(
   { ports }: WritePlanInput['replica'],
-  unwritten: readonly SkippedPath[],
+  unwritten: readonly UnwrittenPath[],
 ): Promise<MaterialiseResult> {
   await saveUnwrittenRecord(ports.storage, unwritten, []);
   return { ...NOTHING_MATERIALISED, unwritten };
 }
 
 /** A copy may have left old versions of large files at its remotes. The next exchange asks for them. */
-function wantMissingContents({ replica, state }: WritePlanInput): readonly SkippedPath[] {
+function wantMissingContents({ replica, state }: WritePlanInput): readonly UnwrittenPath[] {
   const { view, wanted } = replica;
   return [...writeTargetsOf(replica, state, replica.dirtyNodes()).values()].flatMap((entry) => {
     const ref = entry && view.blobOf(entry.node);
     if (entry === null || ref === null || view.holdsBlob(ref)) return [];
     wanted.want(ref);
-    return [{ path: entry.path, why: 'its tagged content isn’t here yet, so all files wait' }];
+    return unwrittenPath(
+      'missing_content',
+      entry.path,
+      'its tagged content isn’t here yet, so all files wait',
+    );
   });
 }

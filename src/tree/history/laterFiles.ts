@@ -9,16 +9,17 @@ import type { FoldedState } from '../../repo/past/api.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { WorkCopy } from '../commit/workCopy.js';
-import { joinPath, parentPath, type SkippedPath, isAtOrBelow } from '../paths/names.js';
+import { joinPath, parentPath, isAtOrBelow } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import { statOf } from '../write/onDisk.js';
 import { whyCounterStays } from './decidedNumbers.js';
 import { isCommitted, prepareBackup, type Drafts } from './savedVersions.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 export interface LaterFiles {
   /** A folder comes after what is in it. */
   readonly removable: ReadonlySet<string>;
-  readonly kept: readonly SkippedPath[];
+  readonly kept: readonly HeldPath[];
 }
 
 /** Looks at `tops` and all below them. Of the uncommitted changes there, only `drafts` may go. */
@@ -37,7 +38,7 @@ export function findLaterFiles(
   for (const top of tops)
     for (const entry of laterEntries(replica, past, top)) later.set(entry.path, entry);
   const removable = new Set<string>();
-  const kept: SkippedPath[] = [];
+  const kept: HeldPath[] = [];
   const explained = new Set<string>();
   const named = new Set(tops);
   for (const path of [...later.keys()].sort().reverse()) {
@@ -49,7 +50,7 @@ export function findLaterFiles(
     if (why === null) removable.add(path);
     else {
       // A folder that stays for a file that is reported needs no line of its own.
-      if (!explained.has(path)) kept.push({ path, why });
+      if (!explained.has(path)) kept.push(heldPath('not_restored', path, why));
       explained.add(parentPath(path));
     }
   }
@@ -61,15 +62,15 @@ export function undeletedLaterFiles(
   { replica }: WorkCopy,
   past: FoldedState,
   top: string,
-  reported: readonly SkippedPath[],
-): readonly SkippedPath[] {
+  reported: readonly HeldPath[],
+): readonly HeldPath[] {
   const omitted = new OmittedFolders(replica);
   const paths = new Set(reported.map(({ path }) => path));
   const why = say`its deletion isn’t committed, so other copies keep it; see ${wn('status')}`;
   return laterEntries(replica, past, top)
     .filter((entry) => entry.type !== 'folder' && !omitted.has(entry))
     .filter(({ path }) => !isAtOrBelow(path, paths))
-    .map(({ path }) => ({ path, why }));
+    .map(({ path }) => heldPath('not_restored', path, why));
 }
 
 /** Today's entries whose path was free then, or had a folder in place of a file or the reverse. */
@@ -110,7 +111,7 @@ export async function removeLaterFiles(
   state: TreeState,
   paths: Iterable<string>,
   drafts: Drafts,
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const { dir } = work;
   const isRemoved = async (path: string): Promise<boolean> => {
     const over = statOf(dir, path);
@@ -122,7 +123,8 @@ export async function removeLaterFiles(
     return true;
   };
   const why = 'another program has just changed it; restore it again';
-  const stayed: SkippedPath[] = [];
-  for (const path of paths) if (!(await isRemoved(path))) stayed.push({ path, why });
+  const stayed: HeldPath[] = [];
+  for (const path of paths)
+    if (!(await isRemoved(path))) stayed.push(heldPath('not_restored', path, why));
   return stayed;
 }

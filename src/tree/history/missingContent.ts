@@ -5,8 +5,8 @@ import { say, type UserText } from '../../core/phrase.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import type { SkippedPath } from '../paths/names.js';
 import type { PastAndPresent } from './restorePrivacy.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 export interface PastAndReplica extends PastAndPresent {
   readonly present: Replica;
@@ -16,11 +16,12 @@ export function skippedAsMissing(
   replica: Replica,
   past: FoldedState,
   { node, path }: ViewEntry,
-): SkippedPath {
-  return {
+): HeldPath {
+  return heldPath(
+    'not_restored',
     path,
-    why: say`not all of its content is here; ${missingContentHint(replica, past, node)}`,
-  };
+    say`not all of its content is here; ${missingContentHint(replica, past, node)}`,
+  );
 }
 
 /** The next step. In a copy that leaves old versions out, the restore has already asked the remotes. */

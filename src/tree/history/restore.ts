@@ -43,7 +43,7 @@ import {
   type CommitOptions,
   type WorkCopy,
 } from '../commit/workCopy.js';
-import { foldersAboveAny, whyBadLinkTarget, parentPath, type SkippedPath } from '../paths/names.js';
+import { foldersAboveAny, whyBadLinkTarget, parentPath } from '../paths/names.js';
 import { whyCounterStays } from './decidedNumbers.js';
 import {
   findLaterFiles,
@@ -57,6 +57,7 @@ import { prepareBackup, writeSavedFile, type Drafts, type SavedVersion } from '.
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 import { endRace } from '../commit/endRace.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** Makes the commit of restored files: this device, or the consensus group on request. */
 type Committer = Pick<WorkCopy, 'commit'>;
@@ -105,20 +106,20 @@ export async function restoreAt(
     restoreFolders(dir, { past: before, present: replica }, folder);
   const { drafts, unkept } = await findDrafts(work, all, under.under);
   const past = await stateAtMoment(replica, moment);
-  const spared = new Map<ViewEntry, SkippedPath>();
+  const spared = new Map<ViewEntry, HeldPath>();
   for (const file of unkept) {
     const { path: at } = file.entry;
     if (isThere(dir, at, renderOld(past, file.entry))) continue;
     // A file that no longer syncs doesn't keep the rest of its folder from coming back.
     if (!file.isUnsynced || tops.has(at)) refuseLoss([file]);
-    spared.set(file.entry, {
-      path: at,
-      why: 'it is ignored, so this device keeps its own version',
-    });
+    spared.set(
+      file.entry,
+      heldPath('not_restored', at, 'it is ignored, so this device keeps its own version'),
+    );
   }
   for (const entry of all) {
     const why = tops.has(entry.path) ? null : whyCounterStays(replica, past, entry);
-    if (why !== null) spared.set(entry, { path: entry.path, why });
+    if (why !== null) spared.set(entry, heldPath('not_restored', entry.path, why));
   }
   const wanted = all.filter((entry) => !spared.has(entry));
   const draftFiles = [...drafts.keys()].filter((path) => statOf(dir, path)?.kind !== 'folder');
@@ -133,8 +134,8 @@ export async function restoreAt(
     for (const { node } of revivableEntries(replica, wanted)) draft.add({ op: 'revive', node });
   };
   const revived = strong ? await work.change(message, revive) : null;
-  const missing: SkippedPath[] = [];
-  const stayed: SkippedPath[] = [];
+  const missing: HeldPath[] = [];
+  const stayed: HeldPath[] = [];
   await transactKeepingPrivate(work, async (state) => {
     await forgetGoneFiles(
       work,
@@ -203,7 +204,7 @@ async function clearLaterFiles(
     wanted,
     drafts,
   }: { tops: readonly string[]; wanted: readonly ViewEntry[]; drafts: Drafts },
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const { dir } = work;
   const { removable, kept } = findLaterFiles(work, state, past, tops, drafts);
   for (const entry of wanted)
@@ -219,7 +220,7 @@ export async function discardEdits(
   work: WorkCopy,
   path: string,
   only?: ReadonlySet<string>,
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const { replica, dir } = work;
   const unwritten = await transactKeepingPrivate(work, async (state) => {
     const { problem } = work.followed;
@@ -240,7 +241,7 @@ export async function discardEdits(
       await work.hooks.noteArrival(
         entries.flatMap((each) => (each.type === 'folder' ? [] : each.path)),
       );
-    const skipped: SkippedPath[] = [];
+    const skipped: HeldPath[] = [];
     for (const entry of entries) skipped.push(...(await writeOut(work, state, shown, entry)));
     return skipped;
   });
@@ -257,7 +258,7 @@ export async function writeUncommitted(
   work: WorkCopy,
   { path, exact, only }: { path: string; exact: boolean; only?: ReadonlySet<string> },
   moment: Moment,
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const { replica, dir } = work;
   const past = await stateAtMoment(replica, moment);
   const wanted = entriesToRestore(replica, past, path).filter(
@@ -277,10 +278,13 @@ export async function writeUncommitted(
       const isNew = type !== 'folder' && !state.entries.has(at) && statOf(dir, at) !== null;
       if (!isNew) stayed.push(...(await writeOut(work, state, past, entry)));
       else if (!isThere(dir, at, renderOld(past, entry)))
-        stayed.push({
-          path: at,
-          why: 'a file that was never committed is there; move it away first',
-        });
+        stayed.push(
+          heldPath(
+            'not_restored',
+            at,
+            'a file that was never committed is there; move it away first',
+          ),
+        );
     }
     // Otherwise the next commit would take an old version for the save of an outdated editor.
     await forgetReplacedVersions(replica.ports.storage, new Set(wanted.map(({ node }) => node)));
@@ -296,7 +300,7 @@ export function writePastTo(
   makeTarget: () => WorkDir,
   states: PastAndReplica,
   tops: readonly string[],
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   const { past } = states;
   const entries = tops.flatMap((top) => entriesAt(past, top));
   if (entries.length === 0) throw noFilesError('nothing was written');
@@ -308,7 +312,7 @@ export function writePastTo(
     const shown = renderOld(past, entry);
     if (shown === null) return [skippedAsMissing(states.present, past, entry)];
     const why = shown.type === 'symlink' ? whyNoLink(states.present, path, shown.target) : null;
-    if (why !== null) return [{ path, why }];
+    if (why !== null) return [heldPath('not_restored', path, why)];
     if (shown.type === 'folder') target.makeFolder(path, { isPrivate });
     else if (shown.type === 'symlink') target.symlink(path, shown.target);
     else target.write(path, shown.pieces(), { executable: shown.executable, isPrivate });
@@ -504,7 +508,7 @@ async function writeOut(
   past: FoldedState,
   entry: ViewEntry,
   isPrivate = isPrivateNode(past.view, entry.node),
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const held = await restoreHeldFile(work, state, past, entry, isPrivate);
   if (held !== null) return held;
   restoreFolders(work.dir, { past, present: work.replica }, parentPath(entry.path));
@@ -522,7 +526,7 @@ async function writeContent(
   past: FoldedState,
   entry: ViewEntry,
   isPrivate: boolean,
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const { dir } = work;
   const { node, path } = entry;
   const shown = renderOld(past, entry);
@@ -535,7 +539,11 @@ async function writeContent(
   const why = shown.type === 'symlink' ? whyNoLink(work.replica, path, shown.target) : null;
   if (why !== null)
     return [
-      { path, why: say`${why}; choose another version: ${wn('log', [workspacePath(path)])}` },
+      heldPath(
+        'not_restored',
+        path,
+        say`${why}; choose another version: ${wn('log', [workspacePath(path)])}`,
+      ),
     ];
   const saved = await prepareBackup(work, state, path);
   // An incoming change may have waited for the edit that goes now.
@@ -552,7 +560,7 @@ async function writeFile(
   path: string,
   { size, pieces, executable }: RenderedFile,
   saved: WriteOptions,
-): Promise<readonly SkippedPath[]> {
+): Promise<readonly HeldPath[]> {
   const afterPiece = stepAfterPiece(replica.progress, 'writing', size);
   if (afterPiece === undefined) {
     dir.write(path, pieces(), { executable, ...saved });
@@ -564,8 +572,11 @@ async function writeFile(
     failure,
   } = await dir.writeAll([file]);
   if (failure !== null) throw failure;
-  if (made == null) return [{ path, why: 'another program has just changed it; restore it again' }];
-  return isText(made) ? [{ path, why: made }] : [];
+  if (made == null)
+    return [
+      heldPath('not_restored', path, 'another program has just changed it; restore it again'),
+    ];
+  return isText(made) ? [heldPath('not_restored', path, made)] : [];
 }
 
 function whyNoLink(

@@ -3,9 +3,10 @@ import { WnError } from '../../core/errors.js';
 import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { nodeAt, type WorkCopy } from '../commit/workCopy.js';
-import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
+import { matchesPathFilter } from '../paths/names.js';
 import { statIfReadable, statOf } from '../write/onDisk.js';
 import { draftsIn, isCommitted, type Drafts } from './savedVersions.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** The drafts below `under`, and those of the `wanted` files whose content the restore must not replace. */
 export function findDrafts<Entry extends { readonly path: string }>(
@@ -24,7 +25,7 @@ export function findDrafts<Entry extends { readonly path: string }>(
       // The refused path may be a folder above this one.
       const left = status.refused.find((each) => matchesPathFilter(path, [each.path]));
       const isUnsynced = left === undefined && state.entries.has(path);
-      return [{ entry, left: left ?? { path, why: 'it is ignored' }, isUnsynced }];
+      return [{ entry, left: left ?? heldPath('ignored', path, 'it is ignored'), isUnsynced }];
     });
     return { drafts, unkept };
   });
@@ -33,7 +34,7 @@ export function findDrafts<Entry extends { readonly path: string }>(
 /** A file that no commit takes, and the reason. */
 interface UncommittableFile<Entry = unknown> {
   readonly entry: Entry;
-  readonly left: SkippedPath;
+  readonly left: HeldPath;
   /** True for a tracked file that `.wnignore` names. */
   readonly isUnsynced: boolean;
 }

@@ -14,7 +14,7 @@ import { liveOpLocationsOnNode, liveOpsExceptText, type NodeOp } from '../../rep
 import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { editsOnlyIn } from '../conflicts/conflictSides.js';
-import { baseName, isBelowAnyFolder, parentPath, skippedPath } from '../paths/names.js';
+import { baseName, isBelowAnyFolder, parentPath } from '../paths/names.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { withCorrectedBase } from '../text/recordedBase.js';
@@ -25,6 +25,7 @@ import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
 import { awaitedMerges } from './awaitedMerges.js';
 import { nodesOfChange, nodesToHold, openDisputes, type DeliveredFiles } from './disputes.js';
 import { writeEarlierVersions } from './earlierVersions.js';
+import { unwrittenPath } from '../paths/holds.js';
 
 type CopyOwner = Pick<Replica, 'config' | 'author' | 'authority' | 'device'>;
 
@@ -57,7 +58,7 @@ export function findHeldFiles(
   if (merges.length === 0) return held;
   const waits = merges.map(([node, why]) => ({ path: replica.view.pathOf(node)!, why }));
   const reasons = waits.flatMap(({ path, why }) =>
-    why === 'incomplete' ? [] : skippedPath(path, why),
+    why === 'incomplete' ? [] : unwrittenPath('waits_for_merge', path, why),
   );
   const byPath = new Map(reasons.map((each) => [each.path, each]));
   return {
@@ -77,7 +78,7 @@ function heldForDisputes(replica: Replica, state: TreeState, owner: CopyOwner): 
   const all = Array.from(held, ([node, cause]) => {
     const path = replica.view.pathOf(node) ?? state.pathOf(node) ?? '';
     causes.set(path, cause);
-    return skippedPath(path, whyHeld(path, cause));
+    return unwrittenPath('conflict', path, whyHeld(path, cause));
   });
   const byPath = new Map(all.map((each) => [each.path, each]));
   const paths = new Set(byPath.keys());

@@ -228,32 +228,15 @@ export function overlapsPathFilter(path: string, under: readonly string[] | unde
   return matchesPathFilter(path, under) || under!.some((each) => matchesPathFilter(each, [path]));
 }
 
-export type NewFileGuard = 'secret' | 'size' | 'packages' | 'stale';
-
 export function skippedPath(path: string, reason: Advice | UserText): SkippedPath {
   if (typeof reason === 'string' || !('message' in reason)) return { path, why: reason };
   return { path, why: adviceText(reason), ...(reason.repair && { repair: reason.repair }) };
 }
 
+/** A path with a reason in words. `holds.ts` has the kinds that commits and updates report. */
 export interface SkippedPath {
   readonly path: string;
   readonly why: UserText;
   /** The end of `why` that says what to do, if it has one. */
   readonly repair?: UserText;
-  /** Present if the path is in a pending commit: the one line about all its files. */
-  readonly pending?: UserText;
-  /** Present if an automatic commit holds the path only because it leaves this file out. */
-  readonly waitsFor?: string;
-  /** Present if Git has put back an old version of the file, which `wn restore` may replace. */
-  readonly outdated?: true;
-  /** Present if the user can let the change in. */
-  readonly guard?: NewFileGuard;
-  /** Present if that guard is the one for secrets. Such as `a private key`. */
-  readonly looksLike?: string;
-  /** Present if the path now has this name, which wn ignores. */
-  readonly renamedTo?: string;
-  /** Present if the path is of a kind that never syncs, such as a link that leads outside. */
-  readonly lasting?: true;
-  /** Present if an earlier commit has reported that rename or lasting path. It then changes no exit code. */
-  readonly reported?: true;
 }

@@ -3,8 +3,9 @@ import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Storage } from '../../core/ports.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
-import { type SkippedPath, overlapsPathFilter, byPath, skippedPath } from '../paths/names.js';
+import { overlapsPathFilter, byPath } from '../paths/names.js';
 import { readPrivateRecord, type PrivateRecord } from './record.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 const TOLD = 'tree/private-told';
 
@@ -12,14 +13,14 @@ const TOLD = 'tree/private-told';
 export function keptBackIn(
   { kept }: PrivateRecord,
   under?: readonly string[],
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   return kept
     .filter(({ inode, pin }) => inode !== undefined && pin === undefined)
     .filter(({ path }) => overlapsPathFilter(path, under))
     .map(({ path, node, isByUpgrade = false, wasEncrypted = false }) => {
       const commit = wn('commit', [workspacePath(path)], { force: true });
       if (wasEncrypted) {
-        return skippedPath(path, {
+        return heldPath('kept_back', path, {
           message: 'it looks like a secret, because Git encrypted it before its folder was moved',
           repair: say`name it in .wnignore; or to sync it as plain text: ${commit}`,
         });
@@ -30,7 +31,7 @@ export function keptBackIn(
       const [what, it] =
         node === undefined || isByUpgrade ? ['it stays', 'it'] : ['your edits of it stay', 'them'];
       const repair = say`to sync ${it}: ${commit}; or name it in .wnignore`;
-      return skippedPath(path, {
+      return heldPath('kept_back', path, {
         message: `${cause}, but ${what} on this device`,
         repair,
       });
@@ -39,7 +40,7 @@ export function keptBackIn(
 }
 
 /** Also forgets the paths that are no longer kept back, so that a second time is news again. */
-export async function untoldKeptBack(storage: Storage): Promise<readonly SkippedPath[]> {
+export async function untoldKeptBack(storage: Storage): Promise<readonly HeldPath[]> {
   const told = new Set(readJsonList<string>(storage, TOLD));
   const all = keptBackIn(readPrivateRecord(storage));
   await writeJsonList(
@@ -50,7 +51,7 @@ export async function untoldKeptBack(storage: Storage): Promise<readonly Skipped
   return all.filter(({ path }) => !told.has(path));
 }
 
-export function markKeptBackTold(storage: Storage, told: readonly SkippedPath[]): Promise<void> {
+export function markKeptBackTold(storage: Storage, told: readonly HeldPath[]): Promise<void> {
   const paths = new Set([...readJsonList<string>(storage, TOLD), ...told.map(({ path }) => path)]);
   return writeJsonList(storage, TOLD, [...paths].sort());
 }

@@ -44,14 +44,12 @@ export interface PrivateRecord {
   /** Null until a command has seen a rule. */
   readonly rules: KnownRules | null;
   readonly kept: readonly KeptPath[];
-  /** Committed paths that got an ignored name, as the last commit has reported them. */
-  readonly renamed: readonly string[];
   /** Committed files that `.wnignore` has only named since the comparison by key. Absent if none. */
   readonly stoppedByUpgrade?: readonly string[] | undefined;
 }
 
 export const PRIVATE_RECORD_PATH = 'tree/private';
-const EMPTY: PrivateRecord = { rules: null, kept: [], renamed: [] };
+const EMPTY: PrivateRecord = { rules: null, kept: [] };
 
 /** Throws `damage`, since an empty record in its place would let private files out. */
 export function readPrivateRecord(storage: Storage): PrivateRecord {
@@ -59,11 +57,10 @@ export function readPrivateRecord(storage: Storage): PrivateRecord {
   if (bytes === null) return EMPTY;
   try {
     const stored = JSON.parse(bufferOf(bytes).toString()) as PrivateRecord;
-    const { rules, kept, renamed, stoppedByUpgrade } = stored;
+    const { rules, kept, stoppedByUpgrade } = stored;
     return {
       rules,
       kept: [...kept],
-      renamed: [...renamed],
       ...(stoppedByUpgrade && { stoppedByUpgrade: [...stoppedByUpgrade] }),
     };
   } catch {
@@ -88,7 +85,8 @@ export function isPrivateRecordDamaged(storage: Storage): boolean {
 export async function writePrivateRecord(storage: Storage, record: PrivateRecord): Promise<void> {
   const text = JSON.stringify(record);
   if (text !== JSON.stringify(orNull(() => readPrivateRecord(storage))))
-    await storage.replace(PRIVATE_RECORD_PATH, utf8(text));
+    // 0.10.0 takes a record without `renamed` for damaged, and opens this one when it syncs by path.
+    await storage.replace(PRIVATE_RECORD_PATH, utf8(JSON.stringify({ ...record, renamed: [] })));
 }
 
 /** Tells whether a path that isn't committed stays on this device. */

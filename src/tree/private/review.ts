@@ -56,7 +56,7 @@ export function rebuildPrivateRecord(input: ReviewInput): Promise<void> {
     ...atTop.flatMap(({ name: path }) => (state.entries.has(path) ? [] : [{ path }])),
     ...[...state.entries.values()].map(({ path, node }) => ({ path, node })),
   ];
-  const record = review(input, { rules: null, kept, renamed: [] });
+  const record = review(input, { rules: null, kept });
   return writePrivateRecord(replica.ports.storage, record);
 }
 
@@ -70,7 +70,7 @@ export function review(input: ReviewInput, record: PrivateRecord, pin?: Pin): Pr
   const stoppedByUpgrade = [...(record.stoppedByUpgrade ?? []), ...walk.stopped].filter((path) =>
     now.isUnsynced({ path, type: 'file' }),
   );
-  return { rules: summary, kept, renamed: record.renamed, ...nonEmpty({ stoppedByUpgrade }) };
+  return { rules: summary, kept, ...nonEmpty({ stoppedByUpgrade }) };
 }
 
 type Pin = KeptPath['pin'];

@@ -5,16 +5,12 @@
 import type { Advice } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
-import {
-  baseName,
-  overlapsPathFilter,
-  parentPath,
-  type SkippedPath,
-  skippedPath,
-} from '../paths/names.js';
+import { baseName, overlapsPathFilter, parentPath } from '../paths/names.js';
 import { whyRulesPastLimit } from '../scan/ignore.js';
 import { IGNORE_FILES, WN_IGNORE } from '../scan/ruleFiles.js';
 import type { ScanResult } from '../scan/scan.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
+import { withoutHeld } from '../scan/leftOut.js';
 
 interface UnknownRules {
   readonly file: string;
@@ -40,7 +36,7 @@ export function withoutUnknownRules(found: ScanResult, released: readonly string
     }),
   ];
   if (unknown.length === 0) return found;
-  const refused = new Map<string, SkippedPath>();
+  const refused = new Map<string, HeldPath>();
   const named = released.filter((path) => path !== '');
   const whyLeftOut = (path: string, isNew: boolean): Advice | null => {
     if (pastLimit.has(path)) return null;
@@ -54,15 +50,13 @@ export function withoutUnknownRules(found: ScanResult, released: readonly string
       repair: say`repair that file, or run: ${wn('commit', [workspacePath(path)], { force: true })}`,
     };
   };
-  const isTaken = (path: string, isNew: boolean): boolean => {
-    const why = whyLeftOut(path, isNew);
-    if (why !== null) refused.set(path, skippedPath(path, why));
-    return why === null;
-  };
-  const added = found.added.filter(({ path }) => isTaken(path, true));
-  const modified = found.modified.filter(({ path }) => isTaken(path, false));
+  const edits = new Set(found.modified);
+  for (const item of [...found.added, ...edits]) {
+    const why = whyLeftOut(item.path, !edits.has(item));
+    if (why !== null) refused.set(item.path, heldPath('unknown_rules', item.path, why));
+  }
   const topmost = [...refused.values()].filter(({ path }) => !refused.has(parentPath(path)));
-  return { ...found, added, modified, refused: [...found.refused, ...topmost] };
+  return withoutHeld(found, topmost, ({ path }) => refused.has(path));
 }
 
 function inFile(file: string, why: string, holdsEdits: boolean): UnknownRules {

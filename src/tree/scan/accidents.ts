@@ -1,6 +1,6 @@
 /** Keeps likely accidents out of commits: installed packages, large new files, and changes that add a secret. */
 import type { WorkDir } from '../../core/ports.js';
-import { isAtOrBelow, matchesPathFilter, type SkippedPath, skippedPath } from '../paths/names.js';
+import { isAtOrBelow, matchesPathFilter } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { CopySettings } from './allowedSecrets.js';
 import type { ScanSecrets, SecretConsent } from './scanSecrets.js';
@@ -11,6 +11,8 @@ import { newMarkersAbove, packageFoldersAmong, whyPackagesStay } from './package
 import { isIgnored } from './ruleFiles.js';
 import type { ScannedItem } from './scan.js';
 import type { ChangeSelection } from './selection.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
+import { withoutHeld } from './leftOut.js';
 
 interface GuardInput {
   readonly replica: CopySettings;
@@ -44,17 +46,14 @@ function withoutPackages(
   if (folders.length === 0) return { found, moves };
   const held = new Set(folders.map(({ path }) => path));
   const isOutside = ({ path }: { readonly path: string }): boolean => !isAtOrBelow(path, held);
-  const refused = [
-    ...found.refused.filter(isOutside),
-    ...folders.map((each): SkippedPath => ({
-      ...skippedPath(each.path, whyPackagesStay(each)),
-      guard: 'packages',
-    })),
-  ];
   const moved = new Map([...moves.moved].filter(([path]) => isOutside({ path })));
-  const added = found.added.filter(isOutside);
-  // The next scan must list the folders again, to find the same.
-  return { found: { ...found, added, refused, listed: [] }, moves: { ...moves, moved } };
+  const edits = new Set(found.modified);
+  const rest = withoutHeld(
+    { ...found, refused: found.refused.filter(isOutside) },
+    folders.map((each) => heldPath('packages', each.path, whyPackagesStay(each))),
+    (item) => !isOutside(item) && !edits.has(item),
+  );
+  return { found: rest, moves: { ...moves, moved } };
 }
 
 /**
@@ -67,32 +66,13 @@ export function withoutLargeOrSecret(
   consent: ChangeSelection & Supervision,
 ): Findings {
   const { found, moves } = withoutPackages(input, findings, consent);
-  if (found.added.length === 0) return { found, moves };
-  const [refused, moved] = [[...found.refused], new Map(moves.moved)];
-  const added = found.added.filter((item) => {
+  const moved = new Map(moves.moved);
+  const held = found.added.flatMap((item) => {
     const isTracked = moved.has(item.path) || item.isAtKnownPath === true;
-    const refusal = refusalOf(input, item, isTracked, consent);
-    if (refusal === null) return true;
-    refused.push(refusal);
-    moved.delete(item.path);
-    return false;
+    return refusalOf(input, item, isTracked, consent) ?? [];
   });
-  return { found: { ...found, added, refused }, moves: { ...moves, moved } };
-}
-
-/**
- * Lists the edits that add a secret as refused. For `wn status` and all that protects uncommitted work,
- * they still count as changes.
- */
-export function withSecretEditsRefused(
-  secrets: ScanSecrets,
-  { found, moves }: Findings,
-  isForCommit: boolean,
-): Findings {
-  const refused = found.modified.flatMap((item) => secrets.refusalOf(item) ?? []);
-  const paths = new Set(isForCommit ? refused.map(({ path }) => path) : []);
-  const modified = found.modified.filter(({ path }) => !paths.has(path));
-  return { found: { ...found, modified, refused: [...found.refused, ...refused] }, moves };
+  for (const { path } of held) moved.delete(path);
+  return { found: withoutHeld(found, held), moves: { ...moves, moved } };
 }
 
 /** Whether a guard keeps this file out, even if the scan hasn't come to it, or hasn't read it. */
@@ -112,12 +92,11 @@ function refusalOf(
   item: ScannedItem,
   isTracked: boolean,
   { force, allowed, allFiles }: NewFileConsent,
-): SkippedPath | null {
+): HeldPath | null {
   const { path, type, stat } = item;
   if (type !== 'file') return null;
   const hasLimit = !isTracked && force !== true && allowed?.has(path) !== true;
   const why = hasLimit ? whyTooLarge(replica.config, path, stat.size, allFiles) : null;
-  const refusal: SkippedPath | null =
-    why === null ? secrets.refusalOf(item) : { ...skippedPath(path, why), guard: 'size' };
+  const refusal = why === null ? secrets.refusalOf(item) : heldPath('size', path, why);
   return refusal !== null && isReturned?.(path) !== true ? refusal : null;
 }

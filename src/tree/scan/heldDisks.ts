@@ -1,9 +1,10 @@
 /** What scans and updates need to know of mount points whose disks are away (`../disks`). */
 import { type Advice, adviceText } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { printText, type UserText } from '../../core/phrase.js';
-import { isAtOrBelow, matchesPathFilter, overlapsPathFilter, skippedPath } from '../paths/names.js';
+import { printText } from '../../core/phrase.js';
+import { isAtOrBelow, matchesPathFilter, overlapsPathFilter } from '../paths/names.js';
 import type { ScanResult } from './scan.js';
+import { heldPath, unwrittenPath, type UnwrittenPath } from '../paths/holds.js';
 
 /** The paths that are held now, each with the reason. */
 export function heldDisks(dir: WorkDir): ReadonlyMap<string, Advice> {
@@ -30,7 +31,10 @@ export function withoutHeldDisks(
     vanished: found.vanished.filter(({ path }) => !overlapsPathFilter(path, list)),
     restamped: found.restamped.filter(isOutside),
     listed: found.listed.filter(isOutside),
-    refused: [...found.refused.filter(isOutside), ...reasons.map((each) => skippedPath(...each))],
+    refused: [
+      ...found.refused.filter(isOutside),
+      ...reasons.map((each) => heldPath('disk_away', ...each)),
+    ],
   };
 }
 
@@ -44,10 +48,15 @@ export function heldPointOf({ mounts }: WorkDir, path: string): string | undefin
 /** Names the mount point instead of each path whose fault is that its disk is away. */
 export function onePerHeldDisk(
   { mounts }: WorkDir,
-  faults: ReadonlyMap<string, UserText>,
-): ReadonlyMap<string, UserText> {
+  faults: Iterable<UnwrittenPath>,
+): readonly UnwrittenPath[] {
   const points = new Map(
     [...(mounts?.guard?.held ?? [])].map(([point, why]) => [printText(adviceText(why)), point]),
   );
-  return new Map([...faults].map(([path, why]) => [points.get(printText(why)) ?? path, why]));
+  const byPath = new Map<string, UnwrittenPath>();
+  for (const fault of faults) {
+    const point = points.get(printText(fault.why));
+    byPath.set(point ?? fault.path, point ? unwrittenPath('disk_away', point, fault.why) : fault);
+  }
+  return [...byPath.values()];
 }

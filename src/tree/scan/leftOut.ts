@@ -7,20 +7,12 @@ import type { FileStat, WorkDir } from '../../core/ports.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
-import {
-  baseName,
-  joinPath,
-  linkDestination,
-  matchesPathFilter,
-  parentPath,
-  type SkippedPath,
-  isAtOrBelow,
-  skippedPath,
-} from '../paths/names.js';
+import { baseName, joinPath, linkDestination, parentPath, isAtOrBelow } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { hashOfFile } from '../text/fileBytes.js';
 import { isInTrash, unchangedItem, type DetectedMoves, type Findings } from './moves.js';
 import type { ScannedItem, ScanResult } from './scan.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** The vanished entries that haven't moved. */
 export function deletedEntries({ found, moves }: Findings): readonly TreeEntry[] {
@@ -99,8 +91,30 @@ export function withoutDeletes(
   return { found: rest, moves: { ...moves, moved } };
 }
 
+/**
+ * Adds holds to a scan's result, and takes out the new and edited items that they concern. By default,
+ * those are the items at the held paths. Moves and deletes stay; `withoutChanges` holds those, too.
+ */
+export function withoutHeld(
+  found: ScanResult,
+  held: readonly HeldPath[],
+  isHeld?: (item: ScannedItem) => boolean,
+): ScanResult {
+  if (held.length === 0) return found;
+  const paths = new Set(held.map(({ path }) => path));
+  const isTaken = (item: ScannedItem): boolean => !(isHeld?.(item) ?? paths.has(item.path));
+  return {
+    ...found,
+    // The next scan must list the folders again, to find the same.
+    listed: [],
+    added: found.added.filter(isTaken),
+    modified: found.modified.filter(isTaken),
+    refused: [...found.refused, ...held],
+  };
+}
+
 /** Moves changes of any kind to `refused`. The rename of a folder waits for each file in it. */
-export function withoutChanges(findings: Findings, skipped: readonly SkippedPath[]): Findings {
+export function withoutChanges(findings: Findings, skipped: readonly HeldPath[]): Findings {
   if (skipped.length === 0) return findings;
   const { found, moves } = findings;
   const held = new Set(skipped.map(({ path }) => path));
@@ -120,16 +134,10 @@ export function withoutChanges(findings: Findings, skipped: readonly SkippedPath
     ...[...moves.moved].flatMap(([path, entry]) => (isHeld(path) ? entry : [])),
   ];
   const waitingFolders = [...folders].map(([folder, file]) =>
-    skippedPath(folder, `its rename waits for ${file}`),
+    heldPath('waits_for_path', folder, `its rename waits for ${file}`),
   );
   const rest = {
-    found: {
-      ...found,
-      listed: [],
-      added: found.added.filter(({ path }) => !isHeld(path)),
-      modified: found.modified.filter(({ path }) => !isHeld(path)),
-      refused: [...found.refused, ...skipped, ...waitingFolders],
-    },
+    found: withoutHeld(found, [...skipped, ...waitingFolders], ({ path }) => isHeld(path)),
     moves: { ...moves, moved: new Map([...moves.moved].filter(([path]) => !isHeld(path))) },
   };
   return withoutDeletes(rest, deletedEntries(rest), staying);
@@ -184,15 +192,17 @@ export function withoutTakenPaths(findings: Findings): Findings {
 }
 
 function withWaitingPaths(
-  refused: readonly SkippedPath[],
+  refused: readonly HeldPath[],
   waiting: readonly ScannedItem[],
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   const explained = new Set(refused.map(({ path }) => path));
   const message = 'the file that had this name is left out, so the new one waits for it';
   const more = waiting.filter(({ path }) => !explained.has(path));
   return [
     ...refused,
-    ...more.map(({ path }) => skippedPath(path, { message, repair: say`see: ${wn('status')}` })),
+    ...more.map(({ path }) =>
+      heldPath('waits_for_path', path, { message, repair: say`see: ${wn('status')}` }),
+    ),
   ];
 }
 
@@ -207,7 +217,7 @@ export function pathsAfter({ moved }: DetectedMoves): (path: string) => string {
 /** All that is at or below the refused paths. Hashes only files that have a vanished file's size. */
 function refusedItems(
   dir: WorkDir,
-  refused: readonly SkippedPath[],
+  refused: readonly HeldPath[],
   gone: readonly TreeEntry[],
 ): readonly ScannedItem[] {
   const sizes = new Set(gone.map(({ stamp }) => stamp?.size));
@@ -306,36 +316,17 @@ export function isSameFile({ stamp }: TreeEntry, stat: FileStat | null): boolean
 
 /** Reports the renames to ignored names. A refused name has its reason already. */
 function withRenamesExplained(
-  refused: readonly SkippedPath[],
+  refused: readonly HeldPath[],
   renamed: Whereabouts,
   pathAfterMoves: (path: string) => string,
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   const explained = new Set(refused.map(({ path }) => path));
-  const more = [...renamed].flatMap(([entry, now]): SkippedPath[] => {
+  const more = [...renamed].flatMap(([entry, now]): HeldPath[] => {
     const path = pathAfterMoves(entry.path);
     if (path === now || isAtOrBelow(now, explained)) return [];
     const repair = say`rename it, or delete it there with: ${wn('rm', [workspacePath(path)])}`;
     const message = `is now ${now}, which wn ignores, so other devices keep it`;
-    return [{ ...skippedPath(path, { message, repair }), renamedTo: now }];
+    return [{ ...heldPath('renamed_to_ignored', path, { message, repair }), renamedTo: now }];
   });
   return [...refused, ...more];
-}
-
-/**
- * Such a rename can be meant to last, so it must not fail each later commit of other files. `known`
- * has the paths that commits have reported, and `renamed` replaces it.
- */
-export function markReportedRenames(
-  all: readonly SkippedPath[],
-  known: readonly string[],
-  under?: readonly string[],
-): { readonly refused: readonly SkippedPath[]; readonly renamed: readonly string[] } {
-  const reported = new Set(known.filter((path) => under?.includes(path) !== true));
-  const now = all.flatMap(({ path, renamedTo }) => (renamedTo === undefined ? [] : path));
-  return {
-    refused: all.map((each) =>
-      each.renamedTo !== undefined && reported.has(each.path) ? { ...each, reported: true } : each,
-    ),
-    renamed: [...known.filter((path) => !matchesPathFilter(path, under)), ...now],
-  };
 }

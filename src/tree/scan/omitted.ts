@@ -1,10 +1,11 @@
 /** Keeps a commit from adding or deleting files in the folders that this copy leaves out. */
-import { skippedPath } from '../paths/names.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ScanResult } from './scan.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { heldPath } from '../paths/holds.js';
+import { withoutHeld } from './leftOut.js';
 
 /**
  * A new file there would vanish from the disk with its commit, so it stays on this device. An edit of a
@@ -17,13 +18,8 @@ export function withoutOmitted(replica: Replica, found: ScanResult): ScanResult 
   const folders = new Set(files.flatMap((file) => omitted.folderOf(file) ?? []));
   const message = 'this copy leaves the folder out, so the files in it don’t sync';
   const repair = say`move them elsewhere, or sync all folders: ${wn('config', [WITHOUT], { unset: true })}`;
-  return {
-    ...found,
-    added: found.added.filter((item) => !omitted.has(item)),
-    vanished: found.vanished.filter(({ node }) => !omitted.hasNode(node)),
-    refused: [
-      ...found.refused,
-      ...[...folders].map((path) => skippedPath(path, { message, repair })),
-    ],
-  };
+  const added = found.added.filter((item) => !omitted.has(item));
+  const vanished = found.vanished.filter(({ node }) => !omitted.hasNode(node));
+  const held = [...folders].map((path) => heldPath('omitted_folder', path, { message, repair }));
+  return withoutHeld({ ...found, added, vanished }, held, () => false);
 }

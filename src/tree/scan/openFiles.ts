@@ -20,9 +20,10 @@ import {
   PROGRAM_HEAD_BYTES,
 } from '../text/programContent.js';
 import type { Schema } from '../fields/schema.js';
-import { matchesPathFilter, skippedPath, type SkippedPath } from '../paths/names.js';
+import { matchesPathFilter } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { ScannedItem, ScanResult } from './scan.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 const RECORD_PATH = 'tree/open-files.json';
 /** A shorter wait of code or settings is how scripts work, and no reason for a mail. */
@@ -143,8 +144,8 @@ export function hasLasted(
   return nowMs - sinceMs >= silentMs;
 }
 
-export function stillOpen(path: string): SkippedPath {
-  return skippedPath(path, {
+export function stillOpen(path: string): HeldPath {
+  return heldPath('open', path, {
     message: say`${OPEN_FOR_WRITING.message}, so it may be half written`,
     repair: say`close it, or commit it as it is: ${wn('commit', [workspacePath(path)])}`,
   });

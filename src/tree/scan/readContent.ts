@@ -24,11 +24,11 @@ import type { ScannedItem } from './scan.js';
 import { filesThatShowWrites, hasSameStat } from './showsWrites.js';
 import type { Schema } from '../fields/schema.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
-import type { SkippedPath } from '../paths/names.js';
 import { orNull, pathFaultOrThrow, WnError } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { UserText } from '../../core/phrase.js';
 import { NO_PROGRESS } from '../../core/progress.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** Larger contents are stored as a blob instead of in the op itself. */
 export const WHOLE_INLINE_BYTES_MAX = 16 * 1024;
@@ -40,7 +40,7 @@ interface Reading {
   readonly dir: WorkDir;
   readonly schema: Schema;
   readonly draft: OpSink;
-  readonly refused: SkippedPath[];
+  readonly refused: HeldPath[];
   /** True for a new large file whose stat would show a write during the reading. */
   readonly mayReadOnce: (item: ScannedItem) => boolean;
 }
@@ -251,7 +251,7 @@ function hasChanged(dir: WorkDir, { path, stat }: ScannedItem): boolean {
 }
 
 function refuse({ refused }: Reading, { path }: ScannedItem, why: UserText): null {
-  refused.push({ path, why });
+  refused.push(heldPath(why === CHANGED ? 'changing' : 'unreadable', path, why));
   return null;
 }
 

@@ -3,17 +3,17 @@ import type { Advice } from '../../core/errors.js';
 import { TO_LEAVE_OUT } from '../../core/innerRepository.js';
 import { TREE_DEPTH_MAX, WORKNODES_MAX } from '../../core/limits.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { say } from '../../core/phrase.js';
 import {
   linkDestination,
   matchesPathFilter,
   nameCollisionKey,
-  skippedPath,
   whyOutsideLink,
   whyUnsafeName,
 } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { Walk } from './scan.js';
+import { heldPath, type HoldReason } from '../paths/holds.js';
 
 /** Whether something new may have this name in this place. */
 export function acceptable(
@@ -29,39 +29,30 @@ export function acceptable(
     const decoded = walk.dir.stat(path) !== null;
     return refuse(
       walk,
+      'bad_name',
       path,
       decoded
         ? { message: `the name ${why}`, repair: `rename it; ${TO_LEAVE_OUT}` }
         : { message: 'has a name that is not valid UTF-8', repair: 'rename it' },
     );
   }
-  if (depth >= TREE_DEPTH_MAX) return refuse(walk, path, `deeper than ${TREE_DEPTH_MAX} folders`);
+  if (depth >= TREE_DEPTH_MAX)
+    return refuse(walk, 'past_limit', path, `deeper than ${TREE_DEPTH_MAX} folders`);
   if (walk.state.entries.size + walk.added.length >= WORKNODES_MAX) {
-    return refuse(walk, path, `over ${WORKNODES_MAX} worknodes`);
+    return refuse(walk, 'past_limit', path, `over ${WORKNODES_MAX} worknodes`);
   }
   const folded = nameCollisionKey(name, { caseInsensitive: true, normalises: true });
   const other = taken.get(folded);
   taken.set(folded, name);
   if (other !== undefined && walk.dir.traits.caseInsensitive) {
-    return refuse(walk, path, `can’t be told from ${other} on other systems`);
+    return refuse(walk, 'bad_name', path, `can’t be told from ${other} on other systems`);
   }
   return true;
 }
 
-export function refuse(walk: Walk, path: string, why: Advice | string): false {
-  if (matchesPathFilter(path, walk.options.under)) walk.refused.push(skippedPath(path, why));
+export function refuse(walk: Walk, reason: HoldReason, path: string, why: Advice | string): false {
+  if (matchesPathFilter(path, walk.options.under)) walk.refused.push(heldPath(reason, path, why));
   return false;
-}
-
-/** For something that never syncs, and that may well be meant to stay where it is. */
-export function refuseLasting(
-  walk: Walk,
-  path: string,
-  message: string,
-  repair: UserText = TO_LEAVE_OUT,
-): void {
-  if (matchesPathFilter(path, walk.options.under))
-    walk.refused.push({ ...skippedPath(path, { message, repair }), lasting: true });
 }
 
 export const KEEP_OUTSIDE_LINKS = wn('config', ['links.outside', 'keep']);
@@ -87,16 +78,14 @@ export function refusesOutsideLink(
       linkDestination(path, target) === null
         ? say`to sync such links: ${KEEP_OUTSIDE_LINKS}`
         : MAKE_LINK_AGAIN;
-    refuseLasting(walk, path, message, say`${repair}; ${TO_LEAVE_OUT}`);
+    refuse(walk, 'outside_link', path, { message, repair: say`${repair}; ${TO_LEAVE_OUT}` });
     return true;
   }
   if (entry === undefined || known === 'symlink' || walk.options.isDeleted?.(entry)) return false;
   // Otherwise, moving a folder to another disk would delete it for everybody.
-  refuseLasting(
-    walk,
-    path,
-    `${message}, in place of a committed ${entry.type}, which other devices keep`,
-    say`to delete that for everybody, so that the link syncs: ${wn('rm', [workspacePath(path)])}`,
-  );
+  refuse(walk, 'outside_link', path, {
+    message: `${message}, in place of a committed ${entry.type}, which other devices keep`,
+    repair: say`to delete that for everybody, so that the link syncs: ${wn('rm', [workspacePath(path)])}`,
+  });
   return true;
 }

@@ -25,20 +25,19 @@ import {
   joinPath,
   splitPath,
   matchesPathFilter,
-  type SkippedPath,
-  skippedPath,
 } from '../paths/names.js';
 import { ICLOUD_ADVICE, nameBehindPlaceholder } from './placeholders.js';
 import { isLookalike, isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
 import { newBytesBudget, LazilyHashedFile } from './lazilyHashedFile.js';
-import { acceptable, refuse, refuseLasting, refusesOutsideLink } from './refuse.js';
+import { acceptable, refuse, refusesOutsideLink } from './refuse.js';
 import { RememberingScan } from './rememberingScan.js';
 import { carriedHashFinder } from './renamedFolders.js';
 import { IGNORE_FILES, RulesSeen } from './ruleFiles.js';
 import type { ScanMemory } from './scanMemory.js';
 import { vanished } from './vanished.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** Something on disk that is new, or differs from its entry. */
 export interface ScannedItem {
@@ -75,7 +74,7 @@ export interface ScanResult {
   readonly vanished: readonly TreeEntry[];
   /** Entries with the same content but another stamp, which is worth recording. */
   readonly restamped: readonly TreeEntry[];
-  readonly refused: readonly SkippedPath[];
+  readonly refused: readonly HeldPath[];
   /** The ignored paths in the folders that were listed. */
   readonly ignored: readonly string[];
   /** The part of `ignored` that only has a name like a temporary file's. Complete in every scan. */
@@ -132,7 +131,7 @@ function begin(dir: WorkDir, state: TrackedPaths, options: ScanOptions) {
     added: [] as ScannedItem[],
     modified: [] as ScannedItem[],
     restamped: [] as TreeEntry[],
-    refused: [] as SkippedPath[],
+    refused: [] as HeldPath[],
     ignored: [] as string[],
     lookalikes: [] as string[],
     skippedPatterns: new Map<string, SkippedIgnorePatterns>(),
@@ -197,7 +196,7 @@ function enter(walk: Walk, folder: string, above: IgnoreRules, depth: number): N
   } catch (error) {
     if (folder === '') throw error;
     pathFaultOrThrow(error);
-    refuse(walk, folder, 'can’t be read');
+    refuse(walk, 'unreadable', folder, 'can’t be read');
     keepKnown(walk, folder);
     return 'new';
   }
@@ -215,7 +214,7 @@ function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: numbe
   const holds = (name: string): boolean => dotted.some((entry) => entry.name === name);
   if (folder !== '' && REPOSITORY_NAMES.some(holds)) {
     if (!isSeparateWorkspace(walk, folder))
-      walk.refused.push({ ...skippedPath(folder, INNER_REPOSITORY), lasting: true });
+      walk.refused.push(heldPath('inner_repository', folder, INNER_REPOSITORY));
     keepKnown(walk, folder);
     return 'open';
   }
@@ -354,7 +353,9 @@ function visitName(
     visitFile(walk, path, known);
   } else if (kind === 'symlink' && known >= 0) {
     keepKnown(walk, path);
-    walk.refused.push({ path, why: 'is a link, and wn commits nothing behind a link' });
+    walk.refused.push(
+      heldPath('behind_link', path, 'is a link, and wn commits nothing behind a link'),
+    );
   }
   return known < 0 ? 'new' : 'tracked';
 }
@@ -367,7 +368,7 @@ function visitIgnored(
   rules: IgnoreRules,
 ): NameState {
   if (isOddSpelling(name)) {
-    if (inside) refuse(walk, path, 'is reserved for Git or wn');
+    if (inside) refuse(walk, 'bad_name', path, 'is reserved for Git or wn');
     return 'open';
   }
   walk.ignored.push(path);
@@ -384,7 +385,7 @@ function visitPlaceholder(walk: Walk, path: string, rules: IgnoreRules): NameSta
     !walk.state.entries.has(path) && !rules.ignores(path, false) && walk.dir.stat(path) === null;
   if (isMissed) {
     walk.inICloud.add(baseName(path));
-    refuse(walk, path, ICLOUD_ADVICE);
+    refuse(walk, 'in_cloud', path, ICLOUD_ADVICE);
   }
   return 'open';
 }
@@ -435,12 +436,13 @@ function visitFile(walk: Walk, path: string, known: number): void {
   const stat = walk.dir.stat(path);
   if (stat === null) {
     // A tracked file has vanished, maybe long ago if its deletion couldn't be committed.
-    if (known < 0) refuse(walk, path, 'went away while it was looked at');
+    if (known < 0) refuse(walk, 'changing', path, 'went away while it was looked at');
     return;
   }
   if (stat.kind === 'other') {
     markSeen(walk, known);
-    refuseLasting(walk, path, 'is neither a file, a folder nor a link');
+    const message = 'is neither a file, a folder nor a link';
+    refuse(walk, 'special_file', path, { message, repair: TO_LEAVE_OUT });
     return;
   }
   countFiles(walk, 1);
@@ -454,7 +456,7 @@ function visitSideFile(walk: Walk, path: string, known: number): void {
   markSeen(walk, known);
   walk.guide?.visitAgain(path);
   if (walk.options.under?.includes(path) === true)
-    refuse(walk, path, {
+    refuse(walk, 'side_file', path, {
       message: 'is a side file of SQLite, which never syncs',
       repair: 'commit its database instead',
     });
@@ -465,7 +467,8 @@ function visitSideFile(walk: Walk, path: string, known: number): void {
 
 function refusesInconsistent(walk: Walk, path: string): boolean {
   const why = orNull(() => walk.dir.whyInconsistent(path));
-  if (why !== null && !walk.refused.some((each) => each.path === path)) refuse(walk, path, why);
+  if (why !== null && !walk.refused.some((each) => each.path === path))
+    refuse(walk, 'database_in_use', path, why);
   return why !== null;
 }
 
@@ -505,7 +508,8 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
       message: `is over ${WORKDIR_FILE_BYTES_MAX} bytes`,
       repair: TO_LEAVE_OUT,
     };
-    refuse(walk, path, stat.size > WORKDIR_FILE_BYTES_MAX ? large : 'can’t be read');
+    if (stat.size > WORKDIR_FILE_BYTES_MAX) refuse(walk, 'past_limit', path, large);
+    else refuse(walk, 'unreadable', path, 'can’t be read');
     return;
   }
   if (type === 'symlink' && refusesOutsideLink(walk, path, hash, known)) return markSeen(walk, at);

@@ -8,7 +8,6 @@ import { say } from '../../core/phrase.js';
 import type { WorkDir } from '../../core/ports.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { skippedPath, type SkippedPath } from '../paths/names.js';
 import type { Findings } from './moves.js';
 import type { ScannedItem } from './scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -25,6 +24,7 @@ import {
   type LikelySecret,
 } from './fileSecrets.js';
 import { committedVersions, SecretCheck, type FoundSecret } from './secretCheck.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** What the user has said about files that look like secrets. */
 export interface SecretConsent {
@@ -70,7 +70,7 @@ export class ScanSecrets {
   }
 
   /** For an added or a modified item. Of a new file that is left to the commit, `afterReading` checks the content. */
-  refusalOf(item: ScannedItem): SkippedPath | null {
+  refusalOf(item: ScannedItem): HeldPath | null {
     const { path, type, stat } = item;
     if (type !== 'file') return null;
     const entries = this.entriesOf(path);
@@ -89,11 +89,11 @@ export class ScanSecrets {
       return refusal;
     } catch (error) {
       // The commit might succeed in reading it a moment later.
-      return { path, why: pathFaultOrThrow(error) };
+      return heldPath('unreadable', path, pathFaultOrThrow(error));
     }
   }
 
-  afterReading({ path, stat: { isPrivate } }: ScannedItem, bytes: Uint8Array): SkippedPath | null {
+  afterReading({ path, stat: { isPrivate } }: ScannedItem, bytes: Uint8Array): HeldPath | null {
     const file = { path, isPrivate, pieces: () => [bytes] };
     return this.judge(file, this.check.inContent(file));
   }
@@ -129,7 +129,7 @@ export class ScanSecrets {
     return [...committedVersions(folder.replica, entry), { path: entry.path, pieces }];
   }
 
-  private judge(file: CheckedFile, secret: LikelySecret | null): SkippedPath | null {
+  private judge(file: CheckedFile, secret: LikelySecret | null): HeldPath | null {
     const { path } = file;
     const { allowedSecrets, allFiles, under, onSecret } = this.consent;
     if (secret === null || (allFiles === true && isPasswordDatabase(path))) return null;
@@ -137,11 +137,7 @@ export class ScanSecrets {
     const looksLike = secret.kind;
     if (allowedSecrets?.has(path) !== true && !(isMovedIn && under?.includes(path) === true)) {
       if (secret.text !== undefined) this.refused.push(secret.text);
-      return {
-        ...skippedPath(path, this.advice(file, secret, isMovedIn)),
-        guard: 'secret',
-        looksLike,
-      };
+      return { ...heldPath('secret', path, this.advice(file, secret, isMovedIn)), looksLike };
     }
     onSecret?.({ path, looksLike });
     return null;

@@ -9,8 +9,8 @@ import type { WorkDir } from '../../core/ports.js';
 import { isSqliteSideFile, SQLITE_HEAD_BYTES, type HeadReader } from '../../core/sqliteFiles.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
-import { skippedPath, type SkippedPath } from '../paths/names.js';
 import { isSyncProgramName } from './syncProgramTable.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 const MACOS_SAVE = /\.sb-[0-9a-f]{8}-[A-Za-z0-9]{6}$/;
 
@@ -104,8 +104,8 @@ export function isLookalike(name: string, isFolder: boolean): boolean {
   );
 }
 
-export function explainLookalike(path: string): SkippedPath {
-  return skippedPath(path, {
+export function explainLookalike(path: string): HeldPath {
+  return heldPath('temporary_name', path, {
     message: 'has a name that programs use for their own files, so it doesn’t sync',
     repair: say`if it is yours: ${wn('commit', [workspacePath(path)])}`,
   });

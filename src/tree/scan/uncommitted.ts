@@ -13,7 +13,8 @@ import { deletedEntries } from './leftOut.js';
 import type { Findings } from './moves.js';
 import type { PackageFolder } from './packageFolders.js';
 import type { ScanResult, SkippedIgnorePatterns } from './scan.js';
-import { type SkippedPath, byPath, matchesPathFilter } from '../paths/names.js';
+import { byPath, matchesPathFilter } from '../paths/names.js';
+import type { HeldPath } from '../paths/holds.js';
 
 export interface UncommittedChange {
   readonly path: string;
@@ -23,9 +24,9 @@ export interface UncommittedChange {
 
 export interface WorkDirStatus {
   readonly changes: readonly UncommittedChange[];
-  readonly refused: readonly SkippedPath[];
+  readonly refused: readonly HeldPath[];
   /** Changes that no right of this device allows, each with a way to resolve it. */
-  readonly denied: readonly SkippedPath[];
+  readonly denied: readonly HeldPath[];
   /** New paths that could be moves of several vanished ones. They count as new. */
   readonly ambiguous: readonly string[];
   /** Files whose fields can't be read or aren't allowed, and a broken `wn.yaml`. */
@@ -35,9 +36,9 @@ export interface WorkDirStatus {
   /** Committed files whose changes stay here, because `.wnignore` names them. Absent if none. */
   readonly unsynced?: readonly string[];
   /** If paths were given: those that a rule keeps out, each with the rule. Absent if none. */
-  readonly ignored?: readonly SkippedPath[];
+  readonly ignored?: readonly HeldPath[];
   /** Paths that stay on this device although their ignore rule is gone. Absent if none. */
-  readonly keptBack?: readonly SkippedPath[];
+  readonly keptBack?: readonly HeldPath[];
   /** New paths that are ignored only because their names resemble those of temporary files. */
   readonly lookalikes: readonly string[];
   /** New folders with installed packages or caches, which a commit would take. Absent if none. */

@@ -7,10 +7,11 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { named, say } from '../../core/phrase.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
-import { linkDestination, parentPath, skippedPath } from '../paths/names.js';
+import { linkDestination, parentPath } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
-import { deletedEntries, withoutDeletes } from './leftOut.js';
+import { deletedEntries, withoutDeletes, withoutHeld } from './leftOut.js';
 import type { Findings } from './moves.js';
+import { heldPath } from '../paths/holds.js';
 
 interface Places {
   readonly replica: Replica;
@@ -42,18 +43,12 @@ export function withoutWaitingLinks(
   const waiting = new Set(links.filter(({ path }) => awaited.has(parentPath(path))));
   const refusals = [...waiting].map(({ path }) => {
     const file = awaited.get(parentPath(path))!;
-    return skippedPath(path, {
+    return heldPath('waits_for_path', path, {
       message: say`waits for ${named(file)}, which is left out, so that other devices get no link to nothing`,
       repair: say`see: ${wn('status', [workspacePath(file)])}`,
     });
   });
-  const rest = {
-    ...found,
-    listed: [],
-    added: found.added.filter((item) => !waiting.has(item)),
-    modified: found.modified.filter((item) => !waiting.has(item)),
-    refused: [...found.refused, ...refusals],
-  };
+  const rest = withoutHeld(found, refusals);
   // The committed links still need the files to which they lead.
   const needed = new Set(
     [...waiting].map(({ path }) => {

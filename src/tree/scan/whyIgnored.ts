@@ -11,12 +11,12 @@ import {
   parentPath,
   splitPath,
   whyUnsafeName,
-  type SkippedPath,
 } from '../paths/names.js';
 import { CONFLICTS_FILE, IgnoreRules, patternOfPath } from './ignore.js';
 import { IGNORE_FILES, readRuleFile, rulesInFolder, WN_IGNORE } from './ruleFiles.js';
 import type { TrackedPaths } from './scan.js';
 import { unsyncedTest } from './unsynced.js';
+import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** Each explanation reads the ignore files again. */
 const EXPLAINED_MAX = 100;
@@ -26,7 +26,7 @@ export function explainIgnored(
   dir: WorkDir,
   state: TrackedPaths,
   paths: readonly string[],
-): readonly SkippedPath[] {
+): readonly HeldPath[] {
   const isUnsynced = unsyncedTest(dir);
   const asked = [...new Set(paths)].filter((path) => {
     const entry = state.entries.get(path);
@@ -34,7 +34,7 @@ export function explainIgnored(
   });
   return asked.slice(0, EXPLAINED_MAX).flatMap((path) => {
     const why = orNull(() => whyIgnored(dir, state, path));
-    return why === null ? [] : [{ path, why }];
+    return why === null ? [] : heldPath('ignored', path, why);
   });
 }
 

@@ -6,7 +6,6 @@
 import { orNull, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat } from '../../core/ports.js';
-import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { isBelowAnyFolder } from '../paths/names.js';
 import { readCopyUmask, storeCopyUmask } from '../snapshot/copyUmask.js';
@@ -17,6 +16,7 @@ import { isPrivateNode } from '../text/renderFile.js';
 import { catchPathFault, statIfReadable, statOf } from './onDisk.js';
 import type { TrackedFolder, WriteStep } from './plan.js';
 import type { WriteTargets } from './targets.js';
+import type { UnwrittenPath } from '../paths/holds.js';
 
 export function isPrivacyUpToDate({ view }: Replica, { node, type, privacy }: TreeEntry): boolean {
   return type === 'symlink' || isPrivateNode(view, node) === (privacy?.isPrivate === true);
@@ -27,7 +27,7 @@ const IN_OPEN_FOLDER = 'it belongs in a private folder that can’t be closed to
 /** The changes of modes for one batch of worknodes. */
 export class PrivacyUpdate {
   /** Paths whose mode can't be changed, and why. */
-  readonly faults = new Map<string, UserText>();
+  readonly faults = new Map<string, UnwrittenPath>();
   /** The worknodes whose mode has changed. */
   readonly changed = new Set<NodeId>();
   /** Others must not be able to read what is written for these worknodes. */

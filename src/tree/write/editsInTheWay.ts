@@ -5,7 +5,6 @@
 import { utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
-import type { UserText } from '../../core/phrase.js';
 import { settingOf } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -25,6 +24,7 @@ import type { WritePlanInput } from './plan.js';
 import { writeTargetsOf } from './targets.js';
 import { isUpToDate } from './upToDate.js';
 import { unsyncedAfterWriting } from './withheld.js';
+import type { UnwrittenPath } from '../paths/holds.js';
 
 /** In the repository's folder. It has a folder for each time that edits were put aside. */
 export const ASIDE_FOLDER = 'aside';
@@ -138,7 +138,7 @@ export async function putAside(
   if (edited.size + foreign.size + missing.size === 0) return;
   const { storage } = replica.ports;
   const folder = await newAsideFolder(storage, nowMs());
-  const faults = new Map<string, UserText>();
+  const faults = new Map<string, UnwrittenPath>();
   const put = [...edited].flatMap(
     (known) => catchPathFault(faults, known.path, () => copyAside(input, known, folder)) ?? [],
   );

@@ -1,16 +1,16 @@
 /** The files that stay as they are until a conflict is decided or merged. `../hold/heldFiles.ts` finds them. */
 import type { NodeId } from '../../core/model/ids.js';
-import type { SkippedPath } from '../paths/names.js';
 import type { WritePlanInput } from './plan.js';
+import type { UnwrittenPath } from '../paths/holds.js';
 
 export interface HeldFiles {
   readonly nodes: ReadonlySet<NodeId>;
   /** Takes the path after the incoming changes, or for a deleted file the one on disk. */
-  readonly reasonAt: (path: string) => SkippedPath | undefined;
+  readonly reasonAt: (path: string) => UnwrittenPath | undefined;
   /** The path of the conflict for which such a file waits. */
   readonly conflictAt: (path: string) => string | undefined;
   /** A folder stands for its contents. */
-  readonly reasons: readonly SkippedPath[];
+  readonly reasons: readonly UnwrittenPath[];
   /** The held files, without a reason, that wait for the content of a concurrent version. */
   readonly incomplete?: readonly string[];
   /** True if a file from before the dispute is missing, as in a copy that was made during it. */

@@ -3,7 +3,6 @@
  * of one either, since it may have edits that this workspace's members must not read. The folder itself
  * moves in one piece.
  */
-import { adviceText } from '../../core/errors.js';
 import { holdsRepository, INNER_REPOSITORY, repositoryFinder } from '../../core/innerRepository.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Draft } from '../../repo/draft.js';
@@ -19,6 +18,7 @@ import { afterFolderRename } from './renameFolders.js';
 import type { WriteTargets } from './targets.js';
 import { isUpToDate } from './upToDate.js';
 import { unsyncedAfterWriting } from './withheld.js';
+import { unwrittenPath } from '../paths/holds.js';
 
 export interface InnerRepositoryPlan {
   /** The targets that may be written. */
@@ -102,7 +102,8 @@ export async function spareInnerRepositories(
   // A file in a moved folder needs its own mark, since the folder's is removed.
   for (const node of plan.held) replica.markOutdated(node);
   for (const { node } of plan.forgotten) replica.markOutdated(node);
-  for (const folder of plan.waiting) outcome.faults.set(folder, adviceText(INNER_REPOSITORY));
+  for (const folder of plan.waiting)
+    outcome.faults.set(folder, unwrittenPath('inner_repository', folder, INNER_REPOSITORY));
   for (const path of plan.withheld) outcome.withheld.add(path);
   const removed = plan.forgotten.map(({ path }) => path);
   if (removed.length > 0) await state.store(replica, [], removed);

@@ -18,6 +18,7 @@ import { IGNORE_FILES, isIgnored } from '../scan/ruleFiles.js';
 import { isSideFile } from '../scan/temporaryNames.js';
 import { catchPathFault, statOf } from './onDisk.js';
 import { isSameNameOnDisk, type WritePlan, type WritePlanInput } from './plan.js';
+import { refusedByDisk } from '../paths/holds.js';
 
 type Pass = WritePlanInput & WritePlan;
 
@@ -61,7 +62,7 @@ function untrackedNames({ dir, state, faults }: Pass, from: string, to: string):
   for (const { name } of names.length > 0 ? all : []) {
     const why = dir.whyInUse(joinPath(from, name));
     if (why === null) continue;
-    faults.set(from, adviceText(why));
+    faults.set(from, refusedByDisk(from, adviceText(why)));
     return [];
   }
   const moving = names.filter((name) => !isStaleSideFile(dir, joinPath(from, name)));

@@ -54,7 +54,7 @@ import { whyCaseCollision } from './caseCollisions.js';
 import { noteRaces, readOpenRequests } from './racedEdits.js';
 import { sentSuccessors } from '../text/strongSentFiles.js';
 import type { FileWriteIntent, TreeState } from '../snapshot/state.js';
-import { byPath, mayFoldNames, parentPath, type SkippedPath } from '../paths/names.js';
+import { byPath, mayFoldNames, parentPath } from '../paths/names.js';
 import { forEachInSteps, ITEMS_PER_STEP, stepAfterPiece } from '../../core/progress.js';
 import { isText } from '../../core/phrase.js';
 import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches, unmark } from './batches.js';
@@ -68,6 +68,7 @@ import { renameFolders } from './renameFolders.js';
 import type { WriteTargets } from './targets.js';
 import { markLinksOnce } from './unwrittenLinks.js';
 import { addPass, emptyOutcome, type PassTotals } from './passTotals.js';
+import { unwrittenPath, refusedByDisk, type UnwrittenPath } from '../paths/holds.js';
 
 export interface MaterialiseResult {
   readonly written: number;
@@ -77,7 +78,7 @@ export interface MaterialiseResult {
   /** Incoming changes that wait until the user commits an edit, move or delete of the same file. */
   readonly crossings: readonly BlockedIncomingChange[];
   /** Paths that can't be written or removed here, and why; each materialise tries them again. */
-  readonly unwritten: readonly SkippedPath[];
+  readonly unwritten: readonly UnwrittenPath[];
   /** Paths whose content isn’t all here yet, or that no file may have. */
   readonly incomplete: readonly string[];
   /** Paths whose uncommitted edits were merged with arriving changes. */
@@ -121,7 +122,6 @@ function begin(
     rewritten: pathsToRewrite(plan.blocked),
     /** Paths that another program changed during this pass. The next pass tries them again. */
     overtaken: [] as string[],
-    withoutRoom: [] as string[],
   };
 }
 
@@ -140,10 +140,9 @@ export async function materialise(
   const attempts: PassTotals[] = [];
   do attempts.push(await materialiseOnce(input, held));
   while (attempts.length < ATTEMPTS && attempts.at(-1)!.overtaken.size > 0);
-  for (const { path, why } of held?.reasons ?? []) attempts.at(-1)!.faults.set(path, why);
+  for (const fault of held?.reasons ?? []) attempts.at(-1)!.faults.set(fault.path, fault);
   const result = resultOf(input, attempts);
-  const code = attempts.at(-1)!.withoutRoom.size > 0 ? 'disk_full' : undefined;
-  await saveUnwrittenRecord(input.replica.ports.storage, result.unwritten, result.waiting, code);
+  await saveUnwrittenRecord(input.replica.ports.storage, result.unwritten, result.waiting);
   return result;
 }
 
@@ -157,7 +156,7 @@ function resultOf(input: WritePlanInput, attempts: readonly PassTotals[]): Mater
       path,
       () => whyPermanentlyBlocked(input.dir, input.state, path) ?? whyCaseCollision(input, path),
     );
-    if (stray !== null) faults.set(path, stray);
+    if (stray !== null) faults.set(path, unwrittenPath('path_taken', path, stray));
     return !faults.has(path);
   });
   return {
@@ -166,9 +165,7 @@ function resultOf(input: WritePlanInput, attempts: readonly PassTotals[]): Mater
     // The order of the writes follows the ids of the worknodes, which are random.
     waiting: waiting.sort(),
     crossings: [...last.crossings.values()].sort(byPath),
-    unwritten: [...onePerHeldDisk(input.dir, faults)]
-      .map(([path, why]) => ({ path, why }))
-      .sort(byPath),
+    unwritten: onePerHeldDisk(input.dir, faults.values()).toSorted(byPath),
     incomplete: [...last.incomplete],
     merged: [...new Set(attempts.flatMap(({ merged }) => [...merged]))],
     unsynced: [...new Set(attempts.flatMap(({ unsynced }) => [...unsynced]))].sort(),
@@ -314,7 +311,7 @@ async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
   pass.removed += [...pass.renamed].filter((step) => hasEmptiedOldPath(pass, step)).length;
   const gone = pass.hidden.filter(({ node }) => state.pathOf(node) === null);
   const done = await pass.modes.finish(pass.settled);
-  for (const [path, why] of pass.modes.faults) pass.faults.set(path, why);
+  for (const [path, fault] of pass.modes.faults) pass.faults.set(path, fault);
   pass.written += done.filter(
     (node) => pass.modes.changed.has(node) && pass.steps.get(node)?.writes !== true,
   ).length;
@@ -455,7 +452,7 @@ async function write(
   const written = await dir.writeAll(fitting.map((step) => fileOf(pass, step)));
   for (const [at, step] of fitting.entries()) {
     const now = written.made[at] ?? null;
-    if (isText(now)) faults.set(step.entry.path, now);
+    if (isText(now)) faults.set(step.entry.path, refusedByDisk(step.entry.path, now));
     made.set(step, isText(now) ? null : now);
   }
   return { made, failure: written.failure };

@@ -5,12 +5,12 @@ import { utf8 } from '../../core/bytes.js';
 import { pathFaultOrThrow, WnError } from '../../core/errors.js';
 import type { NodeType } from '../../core/model/op.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
-import type { UserText } from '../../core/phrase.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { linkStaysInWorkspace } from '../paths/names.js';
 import { fileHash, type RenderedNode } from '../text/renderFile.js';
 import { readFileBytes, type FileBytes } from '../text/fileBytes.js';
+import { refusedByDisk, type UnwrittenPath } from '../paths/holds.js';
 
 /** A file compared with its recorded entry. */
 export type DiskComparison =
@@ -59,14 +59,14 @@ export function blockingPath(
  * the reason in `faults`.
  */
 export function catchPathFault<T>(
-  faults: Map<string, UserText>,
+  faults: Map<string, UnwrittenPath>,
   path: string,
   run: () => T,
 ): T | null {
   try {
     return run();
   } catch (error) {
-    faults.set(path, pathFaultOrThrow(error));
+    faults.set(path, refusedByDisk(path, pathFaultOrThrow(error)));
     return null;
   }
 }

@@ -3,12 +3,13 @@
  * or removed, the program would write on into a file without a name. So a moved file is renamed, and
  * every other change waits until the program closes the file.
  */
-import { orNull, adviceText } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
 import { OPEN_FOR_WRITING } from '../../core/fileStat.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { supportsFields } from '../text/renderFields.js';
 import { blockingPath } from './onDisk.js';
 import type { PlanState, WriteStep } from './plan.js';
+import { unwrittenPath } from '../paths/holds.js';
 
 /** Asks about all files of a plan at once, because each question starts a program. */
 export function spareOpenFiles(planning: PlanState): void {
@@ -31,7 +32,7 @@ export function spareOpenFiles(planning: PlanState): void {
     steps.delete(node);
     hiding.delete(node);
     staying.set(node, path);
-    faults.set(path, adviceText(OPEN_FOR_WRITING));
+    faults.set(path, unwrittenPath('in_use', path, OPEN_FOR_WRITING));
   }
 }
 

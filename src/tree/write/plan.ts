@@ -8,7 +8,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import { mayBeDatabaseSize } from '../../core/sqliteFiles.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -55,6 +55,7 @@ import {
 import { whyLinkIsUnwritten } from './unwrittenLinks.js';
 import { fileBytesOf, hashOfFile, type FileBytes } from '../text/fileBytes.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
+import { unwrittenPath, refusedByDisk, type UnwrittenPath } from '../paths/holds.js';
 
 export interface WritePlanInput {
   /** See `WorkCopy.commitsEachSave`. */
@@ -129,7 +130,7 @@ function begin(input: WritePlanInput, targets: WriteTargets, requests: OpenReque
   const stat = (path: string) => (input.isFree?.(path) === true ? null : input.dir.stat(path));
   let replaced: ReplacedVersionsByNode | undefined;
   /** Paths that can't be read or written, and why. */
-  const faults = new Map<string, UserText>();
+  const faults = new Map<string, UnwrittenPath>();
   const isUnsynced = unsyncedAfterWriting(input);
   return {
     ...input,
@@ -211,7 +212,7 @@ function readOrDefer(
 }
 
 /** Old files of moved worknodes that a killed process didn't remove, and the user edited since. */
-function releasedOf({ state, dir }: WritePlanInput, faults: Map<string, UserText>): string[] {
+function releasedOf({ state, dir }: WritePlanInput, faults: Map<string, UnwrittenPath>): string[] {
   return [...state.leftovers].filter((path) => {
     const known = state.entries.get(path);
     return (
@@ -294,7 +295,8 @@ function planShown(
   if (why !== null) {
     const mayRemove = replica.author.may(['delete'], [node]);
     const who = mayRemove ? 'to remove it' : 'a member who may write can remove it';
-    planning.faults.set(path, say`${why}; ${who}: ${wn('rm', [workspacePath(path)])}`);
+    const text = say`${why}; ${who}: ${wn('rm', [workspacePath(path)])}`;
+    planning.faults.set(path, unwrittenPath('bad_link', path, text));
     planning.staying.set(node, path);
     return;
   }
@@ -317,7 +319,8 @@ function planStep(
   const seen = known === null ? null : compareWithDisk(dir, known);
   if (known !== null && (seen?.is === 'replaced' || planning.mixes?.(known, seen, path, shown))) {
     planning.staying.set(node, path);
-    if (isOnlyInICloud(dir, known.path)) return void planning.faults.set(path, ONLY_IN_ICLOUD);
+    if (isOnlyInICloud(dir, known.path))
+      return void planning.faults.set(path, unwrittenPath('in_cloud', path, ONLY_IN_ICLOUD));
     const here = statOf(dir, known.path)?.kind === type ? 'changed' : 'gone';
     return addCrossing(planning, node, { path: known.path, to: path, here, elsewhere: 'changed' });
   }
@@ -351,7 +354,7 @@ function defersInUse(
 ): boolean {
   const why = orNull(() => dir.whyInUse(path));
   if (why === null) return false;
-  faults.set(path, adviceText(why));
+  faults.set(path, refusedByDisk(path, adviceText(why)));
   staying.set(node, path);
   return true;
 }

@@ -1,6 +1,6 @@
 /** Removes files and folders that no longer show at their path, but nothing that the user made. */
 import type { FileRemoval, WorkDir } from '../../core/ports.js';
-import { isText, type UserText } from '../../core/phrase.js';
+import { isText } from '../../core/phrase.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { mayFoldNames, nameCollisionKey } from '../paths/names.js';
 import { catchPathFault, compareWithDisk, statOf } from './onDisk.js';
@@ -8,12 +8,13 @@ import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
 import { scan } from '../scan/scan.js';
 import type { WritePlanInput } from './plan.js';
 import type { TreeState } from '../snapshot/state.js';
+import { refusedByDisk, type UnwrittenPath } from '../paths/holds.js';
 
 /** Returns the paths whose entries can be dropped. Keeps the files that the user has edited. */
 export function removeFiles(
   { dir, state }: WritePlanInput,
   entries: readonly TreeEntry[],
-  faults: Map<string, UserText>,
+  faults: Map<string, UnwrittenPath>,
 ): readonly string[] {
   const gone: string[] = [];
   const files: FileRemoval[] = [];
@@ -31,7 +32,7 @@ export function removeFiles(
   const results = dir.removeAll(files);
   for (const [at, { path }] of files.entries()) {
     const result = results[at];
-    if (isText(result)) faults.set(path, result);
+    if (isText(result)) faults.set(path, refusedByDisk(path, result));
     else if (result === true) gone.push(path);
   }
   return gone;

@@ -8,6 +8,7 @@ import { rethrowIfBug } from '../../core/errors.js';
 import { SYNC_UNWRITTEN_NAMED_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import { isBelowAnyFolder, type SkippedPath } from '../paths/names.js';
+import { type UnwrittenPath, UNWRITTEN } from '../paths/holds.js';
 
 const PATH = 'tree/unwritten';
 const IN_THE_WAY = 'an uncommitted change there is in the way';
@@ -27,9 +28,8 @@ export function readUnwrittenRecord(storage: Storage): UnwrittenRecord | null {
 /** The next update writes the record again, so it needn't be durable, and a full disk may refuse it. */
 export async function saveUnwrittenRecord(
   storage: Storage,
-  faults: readonly SkippedPath[],
+  faults: readonly UnwrittenPath[],
   waiting: readonly string[],
-  code?: UnwrittenRecord['code'],
 ): Promise<void> {
   const before = storage.readSync(PATH);
   const paths = new Set(waiting);
@@ -37,6 +37,7 @@ export async function saveUnwrittenRecord(
   const all = [...faults, ...blocked.map((path) => ({ path, why: IN_THE_WAY }))];
   if (all.length === 0) return before === null ? undefined : storage.remove(PATH);
   const unwritten = all.slice(0, SYNC_UNWRITTEN_NAMED_MAX).map(({ path, why }) => ({ path, why }));
+  const [code] = faults.flatMap(({ reason }) => UNWRITTEN[reason].code ?? []);
   const bytes = encodeCheckedJson({ unwritten, total: all.length, code });
   if (before !== null && equalBytes(before, bytes)) return;
   await storage.replace(PATH, bytes, false).catch(rethrowIfBug);

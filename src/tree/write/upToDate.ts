@@ -14,7 +14,6 @@ import { currentBlobRefs, decodeBlobRef } from '../../repo/blobs/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { unpackBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { equalFieldsOrUnset } from '../fields/field.js';
-import { type SkippedPath, skippedPath } from '../paths/names.js';
 import { unsyncedTest } from '../scan/unsynced.js';
 import { isPrivacyUpToDate } from './applyPrivacy.js';
 import { statOf } from './onDisk.js';
@@ -25,6 +24,7 @@ import type { TreeState } from '../snapshot/state.js';
 import { writeTargetsOf, type WriteTargets } from './targets.js';
 import { heldPointOf } from '../scan/heldDisks.js';
 import { whyLinkIsUnwritten } from './unwrittenLinks.js';
+import { unwrittenPath, type UnwrittenPath } from '../paths/holds.js';
 
 const COMPARED_NOTE = 'compared';
 
@@ -148,7 +148,7 @@ export function pathsInUse(
   state: TreeState,
   dir: WorkDir,
   paths: readonly string[],
-): readonly SkippedPath[] {
+): readonly UnwrittenPath[] {
   const onDisk = (path: string): string => {
     const entry = view.entry(path);
     return (entry && state.pathOf(entry.node)) ?? path;
@@ -158,7 +158,7 @@ export function pathsInUse(
     const why =
       orNull(() => dir.whyInUse(onDisk(path))) ??
       (open.has(onDisk(path)) ? OPEN_FOR_WRITING : null);
-    return why === null ? [] : [skippedPath(path, why)];
+    return why === null ? [] : unwrittenPath('in_use', path, why);
   });
 }
 
