@@ -163,8 +163,9 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'names', purge: 'remove by name', damage: 'harmless' },
     {
-      'held-back holds.json commit-failed tree/held-edits.json tree/open-files.json tree/encrypted.json':
+      'holds.json commit-failed tree/holds.json tree/encrypted.json':
         'what automatic commits have left out, and why',
+      'held-back tree/held-edits.json tree/open-files.json': 'the same, as 0.10.0 has stored it',
       'up.json problems-*.json schedule.*.json remotes/*.failed':
         'the state of `wn up`, and the problems of the last runs',
       'untold.json reported-conflicts reminded-conflicts tree/taken-in tree/taken-out tree/private-told tree/unwritten':

@@ -86,13 +86,13 @@ describe('a copy on a stick with a FUSE driver', function () {
     fs.symlinkSync('todo.md', join(desk.folder, 'link'));
     await desk.ok('commit');
     const { exit, result } = await desk.run('clone', '.', stick);
-    const why = 'the file system takes no such name';
+    const [why, reason] = ['the file system takes no such name', 'disk_error'];
     assert.equal(exit, 3);
     assert.deepEqual(result.unwritten, [
-      { path: 'how?', why },
-      { path: 'how?/so.md', why },
-      { path: 'link', why: 'the disk keeps no links' },
-      { path: 'why?.md', why },
+      { path: 'how?', why, reason },
+      { path: 'how?/so.md', why, reason },
+      { path: 'link', why: 'the disk keeps no links', reason },
+      { path: 'why?.md', why, reason },
     ]);
     desk.write('z.md', 'later\n');
     await desk.ok('commit');

@@ -7,6 +7,7 @@ import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import type { Repository } from '../workspace/repository.js';
+import { isKeptOutByRule } from '../../tree/paths/holds.js';
 
 export interface UncommittedFile {
   readonly path: string;
@@ -49,7 +50,8 @@ export class ClaimedChanges {
     const needStrong = changesNeedingStrong(work, state, changes);
     const obstacles = new Map<string, UncommittedFile['obstacle']>();
     for (const path of changedPathsOf(status)) obstacles.set(path, null);
-    for (const { path } of [...refused, ...denied, ...needStrong]) obstacles.set(path, 'refused');
+    for (const { path } of [...refused, ...denied, ...needStrong])
+      if (obstacles.has(path)) obstacles.set(path, 'refused');
     for (const path of unsynced) obstacles.set(path, 'ignored');
     return [...obstacles]
       .filter(([path]) => matchesPathFilter(path, [claimed]))
@@ -61,7 +63,7 @@ export class ClaimedChanges {
 export function changedPathsOf({ changes, refused }: WorkDirStatus): readonly string[] {
   return [
     ...changes.flatMap(({ path, from }) => (from === undefined ? [path] : [from, path])),
-    ...refused.map(({ path }) => path),
+    ...refused.flatMap((held) => (isKeptOutByRule(held) ? [] : held.path)),
   ];
 }
 

@@ -9,7 +9,7 @@ import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { choicesAt, type DisputedFiles } from '../../tree/conflicts/disputeHints.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
-import { heldEditsAmong } from '../../tree/commit/heldEdits.js';
+import { automaticHoldsAmong } from '../../tree/commit/heldEdits.js';
 import { ownOverruledCommits, readLostNotes } from '../../tree/commit/lostNotes.js';
 import type { StatusOptions } from '../../tree/commit/readStatus.js';
 import {
@@ -115,12 +115,10 @@ export async function readFilesStatus(
     ...(disputes > 0 && { uncommittedConflicts: disputes }),
     // The folder may have further disputes outside of the scanned paths.
     ...(disputedTogether && under === undefined && { disputedTogether }),
-    ...outsideCommit(
-      repository,
-      status,
-      needStrong,
-      heldEditsAmong({ replica, dir: work.dir, state }, under),
-    ),
+    ...outsideCommit(repository, status, [
+      ...automaticHoldsAmong({ replica, dir: work.dir, state }, under),
+      ...needStrong,
+    ]),
   };
 }
 
@@ -128,7 +126,8 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
   const { replica, work } = repository;
   const { changes, refused, leftOut = [], ambiguous, invalid, skippedPatterns } = files;
   const { pendingCommits = [] } = files;
-  const mayCommitAll = work.followed.name === null && pendingCommits.length === 0;
+  const mayCommitAll =
+    work.followed.name === null && pendingCommits.length === 0 && hasChangesToCommit(files);
   const refusedPaths = new Set(refused.map(({ path }) => path));
   const failure = files.clean ? null : readFailedCommit(replica);
   // Without any right, one finding about the right explains all changes.
@@ -141,7 +140,7 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
       .filter(({ kind }) => hasRight || kind !== 'denied')
       .filter(({ reason }) => reason !== 'waits_for_edit' && reason !== 'pending_commit')
       .map(outsideCommitFinding),
-    ...waitingFindings(leftOut.filter(({ waitsFor }) => waitsFor !== undefined)),
+    ...waitingFindings(leftOut),
     ...pendingCommits.map((each) => pendingCommitFinding(each, replica.ports.clock.wallMs())),
     ...packageAdvice(files.packages ?? []).map((advice) => finding('packages', advice)),
     ...lostEditFindings(repository),
@@ -163,12 +162,25 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
   ];
 }
 
-/** One for all files, so that cron sends one mail. */
-function waitingFindings(waiting: readonly HeldPath[]): readonly CopyFinding[] {
-  if (waiting.length === 0) return [];
-  const { message, repair = '' } = adviceOf(waiting[0]!.why);
-  const paths = firstFew(waiting.map(({ path }) => path));
-  return [finding('left_out', { message: say`${paths} ${message}`, repair })];
+/** False if a commit would leave all changes out. Their findings name the next step then. */
+export function hasChangesToCommit({
+  changes,
+  denied,
+  refused,
+  needStrong = [],
+}: FilesStatus): boolean {
+  const held = new Set([...denied, ...refused, ...needStrong].map(({ path }) => path));
+  return changes.some(({ path }) => !held.has(path));
+}
+
+/** The files that wait for the same edits share a finding. */
+function waitingFindings(leftOut: readonly HeldPath[]): readonly CopyFinding[] {
+  const waiting = leftOut.filter(({ reason }) => reason === 'waits_for_edit');
+  return [...Map.groupBy(waiting, ({ waitsFor }) => waitsFor).values()].map((group) => {
+    const { message, repair = '' } = adviceOf(group[0]!.why);
+    const paths = firstFew(group.map(({ path }) => path));
+    return finding('left_out', { message: say`${paths} ${message}`, repair });
+  });
 }
 
 function pendingCommitFinding(commit: PendingCommitResult, nowMs: number): CopyFinding {
@@ -292,7 +304,7 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
   const [all, lacking] = [new Set(waiting), new Set(incomplete)];
   const hints = new Map(blocked.map(({ path, hint }) => [path, hint]));
   const keptEdits = keptBack.filter(({ path }) => !hints.has(path));
-  const held = [...needStrong, ...files.refused.filter(({ reason }) => reason === 'stale_save')];
+  const held = [...needStrong, ...files.refused];
   const explained = new Set(
     [...denied, ...inUse, ...keptEdits, ...held.filter(({ path }) => !lacking.has(path))].map(
       ({ path }) => path,

@@ -39,6 +39,7 @@ const KINDS = {
   published_damaged: { check: 'files', level: 'problem', holdsWork: true },
   published_added: { check: 'files', level: 'warning', holdsWork: false },
   edits_aside: { check: 'files', level: 'warning', holdsWork: false },
+  kept_out: { check: 'files', level: 'warning', holdsWork: false },
   kept_back: { check: 'files', level: 'warning', holdsWork: false },
   temporary_name: { check: 'files', level: 'warning', holdsWork: false },
   packages: { check: 'files', level: 'warning', holdsWork: false },

@@ -30,11 +30,17 @@ import { markPurgeNoticesTold, readPurgeNotices } from '../workspace/afterPurge.
 import { markHealingTold } from '../workspace/healing.js';
 import type { Repository } from '../workspace/repository.js';
 import { secretAdvice } from '../workspace/secretQuestions.js';
-import { markToldOnce, pathOfItem, readUntold, storeUntold } from '../workspace/untoldFile.js';
+import {
+  markToldOnce,
+  pathOfItem,
+  readUntold,
+  storeUntold,
+  markHoldsTold,
+} from '../workspace/untoldFile.js';
 import type { OnceField, StoredField, StoredItem } from '../workspace/untoldFile.js';
 import type { FindingKind } from './finding.js';
 import { packageAdvice } from './packageAdvice.js';
-import type { HeldPath } from '../../tree/paths/holds.js';
+import { type HeldPath, isKeptOutByRule } from '../../tree/paths/holds.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 
 interface NoticeSentence extends Advice {
@@ -153,6 +159,18 @@ const PATHS_NAMED_MAX = 10;
 const WINDOWS_NAMES_SHOWN = 3;
 const withReason = each<SkippedPath>(({ path, why }) => ({ message: say`${path}: ${why}` }));
 
+/** The files of a pending commit share a sentence. `keptOut` has those of the user's own rules. */
+function heldPathSentences(refused: readonly HeldPath[]): readonly NoticeSentence[] {
+  const paths = refused.filter((held) => !isKeptOutByRule(held));
+  const pendingLines = paths.flatMap(({ pending }) => pending ?? []);
+  return [
+    ...withReason(paths.filter(({ pending }) => pending === undefined)),
+    ...[...Map.groupBy(pendingLines, (line) => printText(line)).values()].map((lines) => ({
+      message: say`${countWithNoun(lines.length, 'file')}: ${lines[0]!}`,
+    })),
+  ];
+}
+
 /** In the order of the output. */
 export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<Notices>[Field]> } = {
   late: {
@@ -203,17 +221,23 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   refused: {
     shape:
       '[{path, reason, why, repair?, guard?, looksLike?, outdated?, renamedTo?, lasting?, reported?, pending?, waitsFor?}]',
-    sentences: (paths) => [
-      ...withReason(paths.filter(({ pending }) => pending === undefined)),
-      ...[
-        ...Map.groupBy(
-          paths.flatMap(({ pending }) => pending ?? []),
-          (line) => printText(line),
-        ).values(),
-      ].map((lines) => ({ message: say`${countWithNoun(lines.length, 'file')}: ${lines[0]!}` })),
-    ],
+    sentences: heldPathSentences,
     mark: 'left out',
+    more: (count) => say`${count} more; to list all: ${wn('status', { all: true })}`,
     quiet: 'failure',
+  },
+  keptOut: {
+    shape: '[as refused]',
+    sentences: each(({ path, why }) => ({ message: say`left out ${path}: ${why}` })),
+    mark: '',
+    more: (count) => `the same for ${countWithNoun(count, 'more path')}`,
+    quiet: 'stderr',
+    isMailed: true,
+    // Each commit finds these again, so only the told ones need a record.
+    record: {
+      untold: () => undefined,
+      markTold: ({ replica }, told) => markHoldsTold(replica, told),
+    },
   },
   fromPending: {
     shape: '[{message, files, left}]',
@@ -324,6 +348,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
       message: unwrittenText(skipped),
       repair: 'each commit or pull tries again',
     })),
+    more: (count) => say`${count} more; to list all: ${wn('status', { all: true })}`,
     quiet: 'failure',
   },
   unsynced: {

@@ -71,7 +71,7 @@ export async function carryOutTagOrder(
   const shown = rev === null && !order.isDelete ? await shownState(repository, order) : null;
   const state = shown?.state ?? named ?? (rev === null ? null : await stateOf(rev));
   const request = { ...order, state, expected, mayBeStale: unchecked.length > 0 };
-  const leftOut = shown?.leftOut ?? [];
+  const leftOut = shown?.leftOut?.filter(({ kind }) => kind !== 'kept_out') ?? [];
   if (leftOut.length > 0) await confirmLeftOut(context, repository, request, leftOut);
   const shipped = shippedByMove(replica, name, state);
   if (shipped !== null) await confirmShipped(context, repository, request, shipped);

@@ -13,7 +13,6 @@ import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
 import { AUTOSAVE_MESSAGE } from '../../repo/history/api.js';
 import { boundFieldsOf } from '../../tree/commit/boundFiles.js';
-import { lastingHolds } from '../../tree/commit/heldEdits.js';
 import { storedPendingCommits } from '../../tree/race/pendingCommits.js';
 import { withPendingHints } from '../strong/openCommits.js';
 import { DecidingError } from '../../tree/commit/decidingLock.js';
@@ -41,9 +40,17 @@ import type { LiveProblem, LiveProblemKind } from './problems.js';
 import { keptBackIn } from '../../tree/private/keptBack.js';
 import { RULES_SETTLE_MS } from '../../tree/private/review.js';
 import { readPrivateRecord } from '../../tree/private/record.js';
-import { hasLasted, readOpenFileWaits, type OpenFileWait } from '../../tree/scan/openFiles.js';
+import { isOpenFileHold } from '../../tree/scan/openFiles.js';
 import { HALF_SAVED_MS, SaveQueue, type ChangeKind } from './saveQueue.js';
 import { settingOf } from '../../repo/config/api.js';
+import {
+  isSilentAt,
+  lastingHolds,
+  readHoldRecord,
+  type RecordedHold,
+} from '../../tree/scan/holdRecord.js';
+import { withToldHolds } from '../sync/toldHolds.js';
+import { markHoldsTold } from '../workspace/untoldFile.js';
 
 /**
  * Full scans find what notifications have missed. Their interval doubles from the shortest to the
@@ -128,14 +135,13 @@ class SaveCommitter {
     });
     const retry: BackgroundTask = live.start(() => {
       const { dir } = repository.own;
-      const waits = readOpenFileWaits(repository.replica.ports.storage);
-      const open = dir.openForWriting(waits.map(([path]) => path));
+      const waits = readHoldRecord(repository.replica.ports.storage).filter(isOpenFileHold);
+      const open = dir.openForWriting(waits.map(({ path }) => path));
       const isReady = (path: string): boolean =>
         !open.has(path) && orNull(() => dir.whyInconsistent(path)) === null;
       // The next commit reports a wait that has become long.
-      const isUnreported = (wait: OpenFileWait): boolean =>
-        hasLasted(wait, context.clock.wallMs()) &&
-        !live.problems.subjectsOf('left_out').includes(wait[0]);
+      const isUnreported = (wait: RecordedHold): boolean =>
+        wait.isSilent === true && !isSilentAt(wait, context.clock.wallMs());
       // A full scan, because the file may also have been renamed.
       if ([...this.inUse].some(isReady) || waits.some(isUnreported)) {
         this.inUse.clear();
@@ -182,8 +188,10 @@ class SaveCommitter {
           (path) => orNull(() => isHalfSaved(own.dir, entries, path)) === true,
         );
         waitMs = due.waitMs;
-        const isRoutine = due.paths !== 'all';
-        if (isRoutine && due.paths.length > 0) return this.commit(due.paths).then(() => undefined);
+        // The edits that wait for a file must get into its commit, and only a full scan finds them.
+        const paths = due.paths === 'all' || this.isAwaited(due.paths) ? null : due.paths;
+        const isRoutine = paths !== null;
+        if (isRoutine && paths.length > 0) return this.commit(paths).then(() => undefined);
         if (isRoutine && (!queue.isEmpty || clock.monotonicMs() < this.nextScanMs)) return;
         const startMs = clock.monotonicMs();
         // The watches are on the folders that were at these paths before.
@@ -209,6 +217,15 @@ class SaveCommitter {
     return queue.isEmpty ? scanWaitMs : Math.min(waitMs, SCAN_MS.shortest);
   }
 
+  private isAwaited(paths: readonly string[]): boolean {
+    const holds =
+      paths.length > 0 ? readHoldRecord(this.live.repository.replica.ports.storage) : [];
+    return (
+      holds.some(({ awaits }) => awaits !== undefined) &&
+      holds.some(({ path, isCause }) => isCause === true && paths.includes(path))
+    );
+  }
+
   private disksNow(): string {
     return this.live.repository.own.dir.mounts?.guard?.signature() ?? '';
   }
@@ -222,7 +239,7 @@ class SaveCommitter {
     const bound = leftOut.flatMap((path) => boundFieldsOf(repository.own, path));
     const { own, replica } = repository;
     const held = lastingHolds({ replica, dir: own.dir, state: await own.treeState() });
-    const edits = held.map(({ is, path }) => `${is} ${path}`);
+    const edits = held.map(({ reason, path }) => `${reason} ${path}`);
     return [...pending.map(({ id, files }) => `${id} ${files.length}`), ...bound, ...edits].join();
   }
 
@@ -252,18 +269,23 @@ class SaveCommitter {
     for (const path of under ?? this.inUse) this.inUse.delete(path);
     for (const { path } of outcome.refused.filter(isInUse)) this.inUse.add(path);
     const { storage } = repository.replica.ports;
-    for (const [path] of readOpenFileWaits(storage)) this.inUse.add(path);
+    for (const { path } of readHoldRecord(storage).filter(isOpenFileHold)) this.inUse.add(path);
     const record = readPrivateRecord(storage);
     this.hasUnsettledRules = record.kept.some(({ pin }) => pin !== undefined);
-    const skipped = [
-      ...(await withPendingHints(repository, outcome.refused)),
-      ...keptBackIn(record),
-    ];
+    const { refused, keptOut } = await withToldHolds(
+      repository.replica,
+      outcome.refused,
+      false,
+      under,
+    );
+    const news = refused.filter(({ reported }) => reported !== true);
+    const skipped = [...(await withPendingHints(repository, news)), ...keptBackIn(record)];
     const leftOut = new Map(skipped.map(({ path, why }) => [path, why]));
     for (const path of under ?? problems.subjectsOf('left_out'))
       if (!leftOut.has(path)) problems.set('left_out', path, null);
     for (const [path, why] of leftOut)
       problems.set('left_out', path, new WnError('failed', say`left out ${path}: ${why}`));
+    await markHoldsTold(repository.replica, keptOut);
     if (under === undefined || this.holds === '') this.holds = await this.holdsNow();
     if (under === undefined) {
       this.setFailure(outcome.heldBack?.error ?? null);

@@ -18,7 +18,7 @@ import { staleSaveResult } from './staleSave.js';
 import type { NotUndonePart } from '../../tree/history/inverse.js';
 import type { UndoOutcome } from '../../tree/history/undo.js';
 import { fieldName, fieldValueForJson } from './operations.js';
-import { type HeldPath, type UnwrittenPath, failsCommit } from '../../tree/paths/holds.js';
+import { type HeldPath, type UnwrittenPath, isKeptOutByRule } from '../../tree/paths/holds.js';
 
 export interface CommitCommandResult extends Notices, WithReplacedDecisions {
   /** Null if there was nothing to commit. */
@@ -118,7 +118,8 @@ export function skippedPathsMessage(
   refused: readonly HeldPath[],
   { length: waiting }: readonly UnwrittenPath[],
 ): string | null {
-  const length = refused.some(failsCommit) ? refused.length : 0;
+  const failing = refused.filter((held) => !isKeptOutByRule(held));
+  const length = failing.every(({ reported }) => reported) ? 0 : failing.length;
   const parts = [
     length > 0
       ? `${countWithNoun(length, 'path')} ${length === 1 ? 'was' : 'were'} left out`

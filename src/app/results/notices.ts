@@ -27,6 +27,8 @@ export interface Notices {
   readonly mismatched?: readonly string[];
   /** Paths that weren't committed. */
   readonly refused?: readonly HeldPath[];
+  /** The part of `refused` that a rule of the user's keeps out, and that is news. */
+  readonly keptOut?: readonly HeldPath[];
   /** The pending commits that the commit has ended or split. */
   readonly fromPending?: readonly PendingPart[];
   /** Named paths that a rule ignores. */

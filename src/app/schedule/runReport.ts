@@ -13,6 +13,8 @@ import { RunRecord } from './runRecords.js';
 import type { RunProblem } from './scheduledTrouble.js';
 import { scheduledLocation, type ScheduledRun } from './unattended.js';
 import { areVariablesLost } from './variables.js';
+import { isKeptOutByRule } from '../../tree/paths/holds.js';
+import type { Notices } from '../results/notices.js';
 
 /** The causes that runs have reported, by the hash of what failed. Hashes keep file names out of it. */
 type Reported = Readonly<Record<string, readonly string[]>>;
@@ -25,6 +27,8 @@ export interface RunReport {
   readonly isNews: boolean;
   /** New problems that didn't fail the run, such as a right that ends soon. */
   readonly findings: readonly CopyFinding[];
+  /** The paths that no earlier run has left out. */
+  readonly newlyHeld: ReadonlySet<string>;
 }
 
 /** Compares the run with the earlier ones. A problem that has ended is news again when it returns. */
@@ -34,7 +38,7 @@ export async function reportOfRun(
   variablesFile: string | null,
 ): Promise<RunReport> {
   const { ending } = run;
-  if ('skipped' in ending) return { isNews: false, findings: [] };
+  if ('skipped' in ending) return { isNews: false, findings: [], newlyHeld: new Set() };
   const hasFailed = ending instanceof WnError || ending instanceof ResultWithExitCode;
   // A successful run with gaps was told to tolerate them, and what a remote lacks is among them.
   const problems = (run.problems ?? []).filter(
@@ -43,12 +47,16 @@ export async function reportOfRun(
   problems.push(...lostVariablesProblems(context, variablesFile));
   const causes = new Map(problems.map((each) => [keyOf(each), each.cause]));
   if (hasFailed) causes.set(ENDING, ending.code);
+  // Several files may share a finding, and each is news once.
+  const held = heldPathsOf(run).map((subject) => ({ kind: 'left_out' as const, subject }));
+  for (const each of held) causes.set(keyOf(each), '');
   const location = scheduledLocation(context, variablesFile);
   const fresh = await freshCauses(context, location, causes, run.problems !== null);
   const isFresh = (key: string): boolean => fresh.has(key);
   return {
     isNews: hasOneTimeNews(run) || [...causes.keys()].some(isFresh),
     findings: hasFailed ? [] : problems.filter((each) => isFresh(keyOf(each))),
+    newlyHeld: new Set(held.filter((each) => isFresh(keyOf(each))).map(({ subject }) => subject)),
   };
 }
 
@@ -59,9 +67,19 @@ function lostVariablesProblems(context: Context, file: string | null): readonly 
   return [{ ...finding('schedule_stopped', { message, repair }), cause: '' }];
 }
 
-export function hasOneTimeNews({ ending, hasNewConflicts = false }: ScheduledRun): boolean {
+export function hasOneTimeNews(run: ScheduledRun): boolean {
+  const mailed = noticesIn(noticesOf(run), ({ isMailed }) => isMailed);
+  return run.hasNewConflicts === true || mailed.length > 0;
+}
+
+function heldPathsOf(run: ScheduledRun): readonly string[] {
+  const { refused = [] } = noticesOf(run);
+  return refused.flatMap((held) => (isKeptOutByRule(held) ? [] : held.path));
+}
+
+function noticesOf({ ending }: ScheduledRun): Notices {
   const result: object = 'exit' in ending ? (ending.result ?? {}) : ending;
-  return hasNewConflicts || noticesIn(result, ({ isMailed }) => isMailed).length > 0;
+  return result;
 }
 
 /** Returns the keys whose cause is new. Only a complete list can show that a problem has ended. */
@@ -87,7 +105,7 @@ async function freshCauses(
   return fresh;
 }
 
-function keyOf({ kind, subject }: RunProblem): string {
+function keyOf({ kind, subject }: Pick<RunProblem, 'kind' | 'subject'>): string {
   return hashOf(`${kind} ${subject}`);
 }
 

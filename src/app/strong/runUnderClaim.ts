@@ -45,7 +45,7 @@ import {
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
 import { listOpenCommits } from './openCommits.js';
 import { isPrivateNode } from '../../tree/text/renderFile.js';
-import type { HeldPath } from '../../tree/paths/holds.js';
+import { type HeldPath, isKeptOutByRule } from '../../tree/paths/holds.js';
 
 const PATHS_IN_HINT_MAX = 10;
 
@@ -198,7 +198,8 @@ class ClaimEnding {
     // Nobody renews the lease any more, so a question about a secret could cost the claim.
     const allowedSecrets = this.claimedPrivateFile();
     const options = { message, ...under, unattended: !context.interactive, allowedSecrets };
-    this.refused = (await commitUnlessBranchSwitched(repository, options, committer)).refused;
+    const { refused } = await commitUnlessBranchSwitched(repository, options, committer);
+    this.refused = refused.filter((held) => !isKeptOutByRule(held));
   }
 
   /** Such a file is there to hold secrets, as Terraform's state is, and the next holder needs it. */

@@ -19,7 +19,7 @@ import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import { recordLateMessage, undescribedFiles } from './lateMessage.js';
-import { withReportedLastingPaths } from './lastingPaths.js';
+import { isGiven, withToldHolds } from './toldHolds.js';
 import { askAboutSaves } from './askAboutSaves.js';
 import type { Context } from '../workspace/context.js';
 import { withPendingHints } from '../strong/openCommits.js';
@@ -28,7 +28,7 @@ import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { withDisputeHints } from '../../tree/conflicts/disputeHints.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
 import { askAboutSecretsOnDisk } from '../workspace/secretQuestions.js';
-import type { HeldPath } from '../../tree/paths/holds.js';
+import { type HeldPath, heldPath } from '../../tree/paths/holds.js';
 
 export interface CommitFilesRequest extends CommitLevelFlags {
   /** As the user wrote them. Empty for all changes. */
@@ -86,19 +86,25 @@ export async function commitFiles(
   const keptBack = keptBackIn(readPrivateRecord(repository.replica.ports.storage), named);
   const untold = await untoldNotices(repository, ({ only }) => only !== 'exchange');
   const disputes = committed.refused.length === 0 ? [] : await listDisputes(repository.own);
-  const refused = await withPendingHints(
-    repository,
-    withDisputeHints(
-      await withReportedLastingPaths(repository.replica, committed.refused, under),
-      disputes,
-    ),
+  const { keptOut, ...held } = await withToldHolds(
+    repository.replica,
+    committed.refused,
+    true,
+    under,
   );
+  const refused = await withPendingHints(repository, withDisputeHints(held.refused, disputes));
   const result = commitResult(
     { ...committed, refused, ...(remade > 0 && { remade }) },
-    mergeNotices({ clashing, secrets: [...secrets.values()], ignored }, untold, { keptBack }),
+    mergeNotices({ clashing, secrets: [...secrets.values()], ignored }, untold, {
+      keptBack,
+      keptOut,
+    }),
   );
   const leftOut = new Set(refused.map(({ path }) => path));
   const unmet = ignored.filter(({ path }) => named.includes(path) && !isAtOrBelow(path, leftOut));
+  // The user has asked for this very file, so it is no success that a rule keeps it out.
+  for (const { path, why } of keptOut.filter((each) => isGiven(each, under)))
+    unmet.push(heldPath('ignored', path, why));
   return partlyIf(result, skippedPathsMessage([...refused, ...unmet], result.unwritten ?? []));
 }
 

@@ -27,6 +27,8 @@ export interface SyncCommit {
   /** The commit's printed id. Null if none was made. */
   readonly commit: string | null;
   readonly notices: Notices;
+  /** False if no commit was wanted, or if it has failed. */
+  readonly hasScanned: boolean;
   /** The reason why the first commit must wait. Null if it was made or not wanted. */
   readonly waits: string | null;
   /** Set if the first commit would have changed too much for a run that nobody watches, or if the check has refused it. */
@@ -66,7 +68,8 @@ export async function commitBeforeExchange(run: SyncRun): Promise<SyncCommit> {
   const rights = rightsHere(repository);
   const commit = committed?.commit ? showId(committed.commit.id) : null;
   const wasDamaged = notices.refused !== undefined && isDamaged(repository);
-  return { commit, notices, waits, heldBack, damage, wasDamaged, rights, sentSeq };
+  const hasScanned = Boolean(committed);
+  return { commit, notices, hasScanned, waits, heldBack, damage, wasDamaged, rights, sentSeq };
 }
 
 /** True if an exchange has healed this copy or brought it a capability, so more can be committed. */

@@ -38,7 +38,7 @@ import {
   type NodesWithAuthors,
 } from './changedFiles.js';
 import { blockedAmong } from '../trouble/blockedPaths.js';
-import { withReportedLastingPaths } from './lastingPaths.js';
+import { withToldHolds } from './toldHolds.js';
 import { NO_REMOTE } from './chooseRemotes.js';
 import type { SyncExchange } from './syncLoop.js';
 import type {
@@ -67,11 +67,10 @@ export async function reportSync(
   const disputed = new Set(disputes.map(({ path }) => path));
   const found = await noticesOfSync(run, exchange);
   // If no remote has answered, the exit code says only that.
-  const countsAsReport =
-    options.commit !== null && options.isScheduled !== true && verdict.totalFailure === null;
-  const leftOut = countsAsReport
-    ? await withReportedLastingPaths(repository.replica, found.refused ?? [])
-    : (found.refused ?? []);
+  const countsAsReport = options.isScheduled !== true && verdict.totalFailure === null;
+  const { refused: leftOut, keptOut } = committed.hasScanned
+    ? await withToldHolds(repository.replica, found.refused ?? [], countsAsReport)
+    : { refused: [], keptOut: [] };
   // The commit came before the exchange, so its hint may be out of date.
   const refused =
     leftOut.length > 0
@@ -80,7 +79,7 @@ export async function reportSync(
           await leftOutAfterExchange(repository.work, leftOut, disputes),
         )
       : null;
-  const notices = { ...found, ...(refused && { refused }) };
+  const notices = { ...found, ...(refused && { refused }), ...nonEmpty({ keptOut }) };
   const results = ends.map((end) => remoteResultOf(end, verdict));
   const blocked = await blockedAmong(repository, rest.waiting);
   const { gaps = [] } = rest;

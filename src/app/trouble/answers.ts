@@ -4,10 +4,15 @@ import { say } from '../../core/phrase.js';
 import { discardEdits } from '../../tree/history/restore.js';
 import { addIgnoreRules } from '../../tree/scan/ruleFiles.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
-import { holdOf, type ChangeHold, type FileHold } from '../workspace/heldBack.js';
+import { holdOf, type ChangeHold } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
 import { answerUncommitted, dismissSaves, reverseChoice } from './answerSaves.js';
-import { listQuestions, outdatedQuestionError, type QuestionAnswer } from './questions.js';
+import {
+  listQuestions,
+  outdatedQuestionError,
+  type FileHold,
+  type QuestionAnswer,
+} from './questions.js';
 
 /** As the commits of a schedule, so that an answer sends nothing else that those hold. */
 const AUTOMATIC = {

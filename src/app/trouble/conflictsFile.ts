@@ -27,12 +27,15 @@ import {
   isConflictsText,
   tickedAnswers,
   type ConflictAnswer,
+  type HeldFilesNote,
   type QuestionNote,
 } from './conflictsText.js';
 import { isAboutSave, listQuestions } from './questions.js';
 import { removeVersionCopies, writeVersionCopies } from '../../tree/conflicts/versionCopies.js';
 import { printText } from '../../core/phrase.js';
 import { answerQuestion } from './answers.js';
+import { lastingHolds, readHoldRecord, type RecordedHold } from '../../tree/scan/holdRecord.js';
+import { isKeptOutByRule } from '../../tree/paths/holds.js';
 
 const NOTES_PATH = 'conflict-notes.json';
 const LOCK_PATH = 'conflict-notes.lock';
@@ -40,6 +43,7 @@ const LOCK_PATH = 'conflict-notes.lock';
 interface StoredNotes {
   readonly notes: readonly ConflictNote[];
   readonly questions?: readonly QuestionNote[];
+  readonly held?: readonly HeldFilesNote[];
   /** The frontier at which they were made. */
   readonly frontier: readonly (readonly [log: string, seq: number])[];
 }
@@ -78,7 +82,8 @@ export async function updateConflictsFile(
   if (
     (await storage.size(NOTES_PATH)) === null &&
     listConflicts(replica).length + listQuestions(repository).length === 0 &&
-    (await listRaces(repository)).length === 0
+    (await listRaces(repository)).length === 0 &&
+    (await heldFilesNotes(repository, [])).length === 0
   )
     return none;
   const release = await storage.lock(LOCK_PATH);
@@ -146,14 +151,33 @@ async function update(repository: Repository, seen?: string): Promise<ConflictsF
   );
   const typedOver = typedOverNotes(replica, closed, new Map(stored?.frontier));
   const notes = await withCopies(repository, conflicts, [...open, ...typedOver]);
-  const isChanged = JSON.stringify([notes, questions]) !== JSON.stringify([stored?.notes, asked]);
-  const next: StoredNotes = { notes, questions, frontier: [...frontierNow(replica.history)] };
+  const held = await heldFilesNotes(repository, questions);
+  const shown = [stored?.notes, asked, stored?.held ?? []];
+  const isChanged = JSON.stringify([notes, questions, held]) !== JSON.stringify(shown);
+  const next: StoredNotes = { notes, questions, held, frontier: [...frontierNow(replica.history)] };
   if (isChanged || text === null || answers.size > 0) writeFile(repository, next, text);
-  if (notes.length + questions.length === 0) await storage.remove(NOTES_PATH);
+  if (notes.length + questions.length + held.length === 0) await storage.remove(NOTES_PATH);
   else if (isChanged || (open.length > 0 && String(next.frontier) !== String(stored?.frontier)))
     await storage.replace(NOTES_PATH, utf8(JSON.stringify(next)));
   const fresh = notes.filter(({ key }) => !before.has(key));
   return { notes, fresh, questions, freshSaves: freshSaves(asked, questions), hasCommitted };
+}
+
+/** The paths that automatic commits have held, and that have no question. Those of one cause share a note. */
+async function heldFilesNotes(
+  { replica, own }: Repository,
+  questions: readonly QuestionNote[],
+): Promise<readonly HeldFilesNote[]> {
+  const isNews = (hold: RecordedHold): boolean => hold.isSilent !== true && !isKeptOutByRule(hold);
+  if (!readHoldRecord(replica.ports.storage).some(isNews)) return [];
+  const asked = new Set(questions.map(({ title }) => title));
+  const holds = lastingHolds({ replica, dir: own.dir, state: await own.treeState() }).filter(
+    (hold) => isNews(hold) && !asked.has(hold.path),
+  );
+  return [...Map.groupBy(holds, ({ message }) => message)].map(([message, group]) => ({
+    message,
+    paths: group.map(({ path }) => path).sort(),
+  }));
 }
 
 /** A question whose files have changed gets a new key, and still has to say that it was refused. */
@@ -212,7 +236,7 @@ function readFile({ work }: Repository): string | null {
 /** Leaves a file of the user's alone. Throws `busy` if the file no longer has the text `before`. */
 function writeFile(
   repository: Repository,
-  { notes, questions = [] }: StoredNotes,
+  { notes, questions = [], held = [] }: StoredNotes,
   before: string | null,
 ): void {
   const { replica, work } = repository;
@@ -224,8 +248,8 @@ function writeFile(
     ...note,
     conflict: withMemberNames(replica, note.conflict),
   }));
-  const text = conflictsText(named, questions);
-  if (notes.length + questions.length === 0) work.dir.remove(CONFLICTS_FILE);
+  const text = conflictsText(named, questions, held);
+  if (notes.length + questions.length + held.length === 0) work.dir.remove(CONFLICTS_FILE);
   // The file quotes notes that other users of this machine may not be allowed to read.
   else if (text !== before) work.dir.write(CONFLICTS_FILE, utf8(text), { isPrivate: true });
 }

@@ -27,11 +27,14 @@ const BOX = new RegExp(
 /** Editors get slow with longer files. */
 const NOTES_SHOWN_MAX = 200;
 
+const TITLE = `# Conflicts ${MARK}`;
 const INTRODUCTION = [
-  `# Conflicts ${MARK}`,
   'wn needs your decision. Where two devices changed the same thing, your files have one version, and this page has the other. Nothing is lost.',
   'To choose, put an x into one box, like `[x]`, and save. Your choice reaches all devices. This page is only on this device, and goes away when all is resolved. wn rewrites it, so type nothing else here.',
 ];
+
+const ONLY_HELD =
+  'This page is only on this device, and goes away when all files sync. wn rewrites it, so type nothing here.';
 
 const AFTER_RACE =
   'This choice changes only the file on this device. To send it, repeat your strong commit afterwards. To see what is left to do, run in this folder:';
@@ -53,17 +56,26 @@ export function tickedAnswers(text: string): ReadonlyMap<string, ConflictAnswer 
 
 export type QuestionNote = OpenQuestion & Pick<ConflictNote, 'refusal'>;
 
+/** Paths that automatic commits leave out for one cause. */
+export interface HeldFilesNote {
+  readonly message: string;
+  readonly paths: readonly string[];
+}
+
 export function conflictsText(
   notes: readonly ConflictNote[],
   questions: readonly QuestionNote[] = [],
+  held: readonly HeldFilesNote[] = [],
 ): string {
   const hidden = ({ length }: readonly unknown[]): number => Math.max(0, length - NOTES_SHOWN_MAX);
   const more = hidden(notes) + hidden(questions);
   const paragraphs = [
-    ...INTRODUCTION,
+    TITLE,
+    ...(notes.length + questions.length > 0 ? INTRODUCTION : [ONLY_HELD]),
     ...questions.slice(0, NOTES_SHOWN_MAX).flatMap(questionSection),
     ...notes.slice(0, NOTES_SHOWN_MAX).flatMap(conflictSection),
     ...(more > 0 ? [`${more} more will show here when you have resolved these.`] : []),
+    ...(held.length > 0 ? heldSection(held) : []),
   ];
   return `${paragraphs.join('\n\n')}\n`;
 }
@@ -85,6 +97,18 @@ function questionSection(question: QuestionNote): readonly string[] {
     quote === undefined ? [text] : [text, block(quote)],
   );
   return section(question, title, { paragraphs, choices });
+}
+
+function heldSection(held: readonly HeldFilesNote[]): readonly string[] {
+  return [
+    '## Changes that stay on this device',
+    'Your other changes sync. To see what to do about these, run in this folder:',
+    block(elsewhere(wn('status'))),
+    ...held.flatMap(({ message, paths }) => [
+      `Left out: ${inline(message)}`,
+      block(paths.map((path) => path.replace(/\p{Cc}/gu, ' ')).join('\n')),
+    ]),
+  ];
 }
 
 function conflictSection(note: ConflictNote): readonly string[] {

@@ -14,15 +14,25 @@ import { readHeldSaves, type HeldSave } from '../../tree/text/staleSave.js';
 import { versionOnDisk } from '../../tree/scan/fileSecrets.js';
 import { uncommittedSecret } from '../../tree/scan/secretCheck.js';
 import { statOf, unlessPathFault } from '../../tree/write/onDisk.js';
-import { readHolds, type ChangeHold, type FileHold, type Hold } from '../workspace/heldBack.js';
+import { readChangeHold, type ChangeHold } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
+import { readHoldRecord } from '../../tree/scan/holdRecord.js';
 
 /** `keep` leaves the synced files as they are. `other` syncs what the user did. */
 export type QuestionAnswer = 'keep' | 'other';
 
+/** Further files get their turn when these are decided. */
+const FILES_ASKED_MAX = 50;
+
+/** A file that an automatic commit has left out, and that the user can let in. */
+export interface FileHold {
+  readonly guard: 'secret' | 'size' | 'packages';
+  readonly path: string;
+}
+
 export interface OpenQuestion {
   readonly key: string;
-  readonly subject: Hold | HeldSave | StaleSaveNote;
+  readonly subject: ChangeHold | FileHold | HeldSave | StaleSaveNote;
   /** A path, or the reason for a held change. */
   readonly title: string;
   /** Sentences of wn's own, each with the text from users that it introduces. */
@@ -32,10 +42,15 @@ export interface OpenQuestion {
 
 export function listQuestions(repository: Repository): readonly OpenQuestion[] {
   const { replica } = repository;
+  const change = readChangeHold(replica);
+  const files = readHoldRecord(replica.ports.storage).flatMap(({ path, reason }): FileHold | [] =>
+    reason === 'secret' || reason === 'size' || reason === 'packages'
+      ? { guard: reason, path }
+      : [],
+  );
   return [
-    ...readHolds(replica).flatMap((hold) =>
-      'path' in hold ? aboutFile(repository, hold) : aboutChange(hold),
-    ),
+    ...(change !== null && change.count > 0 ? [aboutChange(change)] : []),
+    ...files.slice(0, FILES_ASKED_MAX).flatMap((hold) => aboutFile(repository, hold)),
     ...readHeldSaves(replica.ports.storage).flatMap((save) => {
       const path = replica.view.pathOf(save.node);
       return path === null || save.isPutBack ? [] : aboutSave(path, save);

@@ -58,6 +58,15 @@ export async function storeUnsynced(
   return news;
 }
 
+/** The held paths that the user has heard of, and that may be meant to last. */
+export function readToldHolds(replica: Replica): ReadonlySet<string> {
+  return new Set(readUntold(replica, 'lastingTold').map(pathOfItem));
+}
+
+export function markHoldsTold(replica: Replica, told: readonly StoredItem[]): Promise<void> {
+  return storeUntold(replica, 'lastingTold', told.map(pathOfItem));
+}
+
 export function withoutTold<Item extends StoredItem>(
   replica: Replica,
   field: OnceField,

@@ -4,6 +4,7 @@ import type { RemoteStatus } from '../../app/remotes/remotes.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import { byPath } from '../../tree/paths/names.js';
 import type { TextOutput } from '../output.js';
+import { isKeptOutByRule } from '../../tree/paths/holds.js';
 
 const MARKS = { added: '??', modified: ' M', deleted: ' D', moved: 'R ' } as const;
 
@@ -52,7 +53,7 @@ export function renderShortStatus(
   const unmerged = [...conflicts].map(([path, mark]) => ({ mark, path, from: undefined }));
   const all = conflicts.size === 0 ? rows : [...rows, ...unmerged].sort(byPath);
   for (const { mark, path, from } of all) print(mark, path, from);
-  for (const { path } of refused)
+  for (const { path } of refused.filter((held) => !isKeptOutByRule(held)))
     if (!listed.has(path))
       print(MARKS[kinds.get(path) === 'committed' ? 'modified' : 'added'], path);
   if (options.showsIgnored) for (const { path } of ignored) print('!!', path);

@@ -1,7 +1,7 @@
 /** The parts of `wn status` that a plain screen words differently: remotes and next steps. */
 import { wn } from '../../core/hints/commandLine.js';
 import { explains, type Diagnosis } from '../../app/findings/diagnosis.js';
-import type { FilesStatus } from '../../app/findings/fileFindings.js';
+import { type FilesStatus, hasChangesToCommit } from '../../app/findings/fileFindings.js';
 import type { CopyFinding } from '../../app/findings/finding.js';
 import type { StoredStatus } from '../../app/findings/listFindings.js';
 import { onlyAwaitsConflicts } from '../../app/remotes/fileTrouble.js';
@@ -120,7 +120,7 @@ export function renderNextSteps(
   if (status.up === 'running') return;
   const isLagging = ({ ahead, behind, lastOkAt, sending }: RemoteStatus): boolean =>
     ahead + behind > 0 || lastOkAt === null || sending !== undefined;
-  if (!hasChangesToCommit(status)) {
+  if (!isCommitNext(status)) {
     if (working.some(isLagging)) out.nextStep('To sync', wn('sync'));
     else if (status.findings.some((each) => each.holdsWork && explains(diagnosis, each)))
       out.nextStep('To try again', wn('sync'));
@@ -128,12 +128,9 @@ export function renderNextSteps(
   else out.nextStep('To commit', wn('commit', { m: 'MESSAGE' }));
 }
 
-/** Changes that an ordinary commit leaves out have findings, which name their own next step. */
-function hasChangesToCommit(status: CopyStatus): boolean {
-  const { changes, denied, needStrong = [], heldBack, mayCommit, follows } = status;
-  if (!mayCommit || heldBack !== undefined || follows !== undefined) return false;
-  const hindered = new Set([...denied, ...needStrong].map(({ path }) => path));
-  return changes.some(({ path }) => !hindered.has(path));
+function isCommitNext(status: CopyStatus): boolean {
+  const { heldBack, mayCommit, follows } = status;
+  return mayCommit && heldBack === undefined && follows === undefined && hasChangesToCommit(status);
 }
 
 /** Leaves out the remotes of the diagnosis, full ones, and anchors that get commits through another remote. */

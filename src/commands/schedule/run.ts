@@ -16,6 +16,7 @@ import {
   type Outcome,
 } from '../../app/workspace/outcome.js';
 import { renderSync } from '../../cli/render/sync.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
 
 type RunResult = (SyncResult & { readonly findings?: readonly CopyFinding[] }) | SkippedSyncResult;
 
@@ -55,6 +56,7 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
   #isSilent = false;
   #run: ScheduledRun | null = null;
   #variablesFile: string | null = null;
+  #newlyHeld: ReadonlySet<string> = new Set();
 
   override async run(): Promise<CommandEnding<RunResult>> {
     const ending = await super.run();
@@ -81,6 +83,7 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
     const run = (this.#run = await runScheduledSync(context, options));
     const report = this.#isMailed ? await reportOfRun(context, run, variablesFile) : null;
     this.#isSilent = report?.isNews === false;
+    if (report !== null) this.#newlyHeld = report.newlyHeld;
     const { ending } = run;
     if (ending instanceof WnError) throw ending;
     if (ending instanceof ResultWithExitCode) return ending;
@@ -94,7 +97,9 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
       out.line('the previous run is still working; nothing was done');
       return;
     }
-    renderSync(result, out);
+    // A long list is cut, and the mail must name what is new.
+    const rank = ({ path }: HeldPath): number => Number(!this.#newlyHeld.has(path));
+    renderSync({ ...result, refused: result.refused.toSorted((a, b) => rank(a) - rank(b)) }, out);
     for (const { message, repair } of mergeEqual(result.findings ?? []))
       out.line`! ${message}; ${repair}`;
   }

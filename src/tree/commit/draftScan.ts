@@ -3,12 +3,11 @@ import type { OpSink } from '../../repo/draft.js';
 import { writePrivateRecord } from '../private/record.js';
 import { rememberRefusedSecrets } from '../scan/refusedSecrets.js';
 import { withoutMassChange } from '../scan/massChange.js';
-import { storeOpenFileWaits } from '../scan/openFiles.js';
 import { noteScannedOwners } from '../snapshot/owners.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { checkDraft } from './checkDraft.js';
 import type { CommitOptions } from './commitTypes.js';
-import { requireMatch } from './fallbacks.js';
+import { requireMatch, requireKnownHolds } from './fallbacks.js';
 import { besideHeldEdits } from './heldEdits.js';
 import { checkScan } from './hookPoints.js';
 import { pendingPartsAmong } from './pendingParts.js';
@@ -16,7 +15,8 @@ import { addScanToDraft } from './record.js';
 import { findRevertedPaths } from './revertedFiles.js';
 import { isLiteral, storeHeldSaves } from './staleSavePolicy.js';
 import type { WorkCopy, WorkCopyOptions } from './workCopy.js';
-import { findMeantChanges, holdChanges } from './holdSteps.js';
+import { findMeantChanges, holdChanges, isByUser } from './holdSteps.js';
+import { HoldsOfRun } from '../scan/holdRecord.js';
 
 /** Needs the writer lock. Commits nothing, so a failure in any step leaves the history as it was. */
 export async function draftChangesOnDisk(
@@ -34,14 +34,14 @@ export async function draftChangesOnDisk(
   // on a strong commit, or if nobody looks at the result of an automatic one.
   const isFull = draft.whole || options.save === 'automatic';
   const memory = options.under ? undefined : await work.keeper?.recall(state.entries, isFull);
-  const selection = { ...options, keepsPaths: draft.whole, schema, memory };
+  const holds = new HoldsOfRun(places, options.under);
+  const selection = { ...options, keepsPaths: draft.whole, schema, memory, holds };
   const folder = { work, state, guard };
   const changes = await findMeantChanges(folder, selection);
-  const { found, moves, unsynced, privateRecord, waits, secrets } = changes;
+  const { found, moves, unsynced, privateRecord, secrets } = changes;
 
   // Store what the scan has learnt first, because it holds even if a later step fails.
   await writePrivateRecord(storage, privateRecord);
-  await storeOpenFileWaits(storage, waits, options.under);
   await noteScannedOwners(places, found);
   options.onUnsynced?.(unsynced);
 
@@ -51,19 +51,28 @@ export async function draftChangesOnDisk(
   const { saves, ...fresh } = await holdChanges(folder, changes, selection, known);
   if (!isLiteral(selection)) await storeHeldSaves(input, changes, saves, options.under);
   const { heldBack, ...limited } = await withoutMassChange(storage, state.entries, fresh, options);
-  const taken =
-    options.automatic === true && !draft.whole
-      ? await besideHeldEdits(work, places, { found, moves }, limited, options)
-      : limited;
+  const isAutomatic = options.automatic === true && !draft.whole;
+  const beside = isAutomatic ? besideHeldEdits(work, places, holds, moves, limited, options) : null;
+  const taken = beside ?? limited;
 
   // Make the ops and check them. The user's hook runs after the reading, so a save during it shows.
   const recorded = await addScanToDraft(input, draft, options, taken, secrets, saves.opened);
-  const { refused } = recorded;
+  if (beside !== null) requireKnownHolds(beside.lateCausesAmong(recorded.refused));
   await rememberRefusedSecrets(storage, secrets.refused);
   const mismatched = requireMatch(options, await checkDraft(places, draft, recorded));
-  if (draft.size > 0 && !options.skipsCheck) await checkScan(work, taken.found, refused);
+  if (draft.size > 0 && !options.skipsCheck) await checkScan(work, taken.found, recorded.refused);
 
-  await onRecorded?.({ state, taken, refused, mismatched, shared: secrets.shared });
+  const refused = isAutomatic ? await holds.store(recorded.refused) : recorded.refused;
+  // A strong commit may still fail.
+  if (!isAutomatic && !draft.whole && (isByUser(options) || options.save !== undefined))
+    await holds.endAllBut(refused);
+  await onRecorded?.({
+    state,
+    taken,
+    refused: recorded.refused,
+    mismatched,
+    shared: secrets.shared,
+  });
   const reverted = options.restored ? [] : findRevertedPaths(places, taken, recorded);
-  return { ...recorded, heldBack, reverted, pending };
+  return { ...recorded, refused, heldBack, reverted, pending };
 }

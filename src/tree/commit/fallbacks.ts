@@ -1,6 +1,7 @@
 /**
  * Makes a commit again after `checkDraft` has found that it would change files. Each attempt records
- * those files in a simpler way, which needs less of the code that may have the bug.
+ * those files in a simpler way, which needs less of the code that may have the bug. An automatic commit
+ * is also made again if only the reading of a file shows that other edits must wait for that file.
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -21,6 +22,17 @@ class MismatchError extends Error {
   constructor(readonly paths: readonly string[]) {
     super(`the commit would change ${paths[0]}`);
   }
+}
+
+class LateHoldError extends Error {
+  constructor(readonly held: readonly HeldPath[]) {
+    super(`other edits must wait for ${held[0]?.path}`);
+  }
+}
+
+/** Ends an attempt of `withFallbacks` if there are `late` holds. The next attempt begins with them. */
+export function requireKnownHolds(late: readonly HeldPath[]): void {
+  if (late.length > 0) throw new LateHoldError(late);
 }
 
 /**
@@ -46,6 +58,10 @@ export async function withFallbacks<T>(
     try {
       return await attempt({ ...options, fallbacks, heldBefore: [...held.values()] });
     } catch (error) {
+      if (error instanceof LateHoldError) {
+        for (const late of error.held) held.set(late.path, late);
+        continue;
+      }
       if (!(error instanceof MismatchError)) throw error;
       for (const path of error.paths) {
         const next = FALLBACKS[FALLBACKS.findIndex((way) => way === fallbacks.get(path)) + 1];

@@ -21,12 +21,7 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import type { ScanMemory } from '../scan/scanMemory.js';
 import { unsyncedTest, withoutUnsynced } from '../scan/unsynced.js';
 import { withoutOmitted } from '../scan/omitted.js';
-import {
-  hasLasted,
-  readOpenFileWaits,
-  withoutOpenFiles,
-  type OpenFileWait,
-} from '../scan/openFiles.js';
+import { withoutOpenFiles } from '../scan/openFiles.js';
 import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/api.js';
@@ -36,6 +31,7 @@ import type { RestoredFiles } from './revival.js';
 import type { SaveKind } from './saveRecord.js';
 import { ScanSecrets } from '../scan/scanSecrets.js';
 import { HOLDS } from '../paths/holds.js';
+import type { HoldsOfRun } from '../scan/holdRecord.js';
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'commitsEachSave'>;
 
@@ -45,6 +41,7 @@ export interface FindOptions extends ChangeSelection {
   readonly schema?: Schema;
   readonly memory?: ScanMemory | undefined;
   readonly save?: SaveKind;
+  readonly holds?: HoldsOfRun;
   /** See `MatchInput`. */
   readonly isGlance?: boolean;
 }
@@ -52,8 +49,6 @@ export interface FindOptions extends ChangeSelection {
 export interface FoundChanges extends Findings {
   readonly unsynced: readonly string[];
   readonly privateRecord: PrivateRecord;
-  /** The open files that an automatic commit leaves out. `refused` has only the long waits. */
-  readonly waits: readonly OpenFileWait[];
   /** Still has to check the new files that are left to the commit. */
   readonly secrets: ScanSecrets;
 }
@@ -64,7 +59,7 @@ export function findChanges(
   exposed: readonly KeptPath[] = [],
 ): FoundChanges {
   const { replica, dir, state } = places;
-  const { under, allowed, schema, memory } = selection;
+  const { under, allowed, schema, memory, holds } = selection;
   const options = {
     nowMs: replica.ports.clock.wallMs(),
     ...(under && { under }),
@@ -79,16 +74,10 @@ export function findChanges(
   const isMeant = (path: string): boolean => allowed?.has(path) === true || isNamed(path);
   const own = withoutVersionCopies(replica, withoutCaseCollisions(places, scanned));
   const all = withoutUnsynced(dir, state, withoutOmitted(replica, own), isMeant);
-  const { nowMs } = options;
-  const { found: closed, waits } =
-    selection.save === 'automatic' && schema !== undefined
-      ? withoutOpenFiles(
-          { ...places, schema },
-          all,
-          readOpenFileWaits(replica.ports.storage),
-          nowMs,
-        )
-      : { found: all, waits: [] };
+  const closed =
+    selection.save === 'automatic' && schema && holds
+      ? withoutOpenFiles({ ...places, schema }, all, holds)
+      : all;
   const paired = movesIn(places, closed, selection);
   const { found } = paired;
   const toKeep = exposed.length > 0 ? [] : exposedByMoves(places, found, paired.moves, selection);
@@ -114,18 +103,7 @@ export function findChanges(
     taken,
     (rest) => movesIn(places, rest, selection).moves,
   );
-  const silent = new Set(waits.flatMap((wait) => (hasLasted(wait, nowMs) ? [] : wait[0])));
-  return {
-    found: {
-      ...findings.found,
-      refused: findings.found.refused.filter(({ path }) => !silent.has(path)),
-    },
-    waits,
-    secrets,
-    moves: findings.moves,
-    unsynced: all.unsynced,
-    privateRecord: record,
-  };
+  return { ...findings, secrets, unsynced: all.unsynced, privateRecord: record };
 }
 
 function movesIn(

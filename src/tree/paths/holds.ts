@@ -14,7 +14,7 @@ const HOUR_MS = 60 * MINUTE_MS;
 interface HoldRules {
   /**
    * For how long an automatic commit keeps the other edits of code and settings waiting with such an
-   * edit (`commit/waitingEdits.ts`). 0 for a reason that may last for good.
+   * edit (`commit/heldEdits.ts`). 0 for a reason that may last for good.
    */
   readonly holdsOthersMs: number;
   /** For how long the hold is no news. Until then no result lists it, and it fails nothing. */
@@ -32,8 +32,6 @@ interface HoldRules {
     | 'kept_out'
     | 'kept_back'
     | 'temporary_name';
-  /** True if only automatic commits hold the path, so that `wn status` asks their record. */
-  readonly isAutomatic?: true;
   /** The fields by which JSON results name this reason, too. */
   readonly fields?: Pick<HeldPath, 'guard' | 'lasting' | 'outdated'>;
 }
@@ -68,8 +66,8 @@ const HOLD_ROWS = {
 
   // What a rule keeps out.
   ignored: ALONE,
-  global_ignore: ALONE,
-  renamed_to_ignored: { ...ALONE, fails: 'first' },
+  global_ignore: BY_OWN_RULE,
+  renamed_to_ignored: BY_OWN_RULE,
   unknown_rules: PASSING,
   // `receive.without` only says what to download. A file that is saved there has no other copy.
   omitted_folder: ALONE,
@@ -83,23 +81,23 @@ const HOLD_ROWS = {
   packages: { ...ALONE, fields: { guard: 'packages' } },
   stale_save: { ...PASSING, fields: { guard: 'stale' } },
   invalid: PASSING,
-  older_copy: { ...PASSING, isAutomatic: true },
+  older_copy: PASSING,
   changed_by_git: { ...ALONE, fields: { outdated: true } },
   other_worktree: ALONE,
   folder_removed: ALONE,
   // Scripts keep code and settings open for a moment. Archives, exports and downloads take longer.
-  open: { ...PASSING, holdsOthersMs: HOUR_MS, silentMs: 5 * MINUTE_MS, isAutomatic: true },
-  being_written: { ...ALONE, silentMs: HOUR_MS, isAutomatic: true },
+  open: { ...PASSING, holdsOthersMs: HOUR_MS, silentMs: 5 * MINUTE_MS },
+  being_written: { ...ALONE, silentMs: HOUR_MS },
 
   // What waits for the group.
   needs_strong: { ...PASSING, finding: 'needs_strong' },
   lost_race: { ...PASSING, finding: 'needs_strong' },
   pending_commit: { ...PASSING, finding: 'needs_strong' },
-  strong_renamed: { ...ALONE, isAutomatic: true },
+  strong_renamed: ALONE,
   strong_released: ALONE,
 
   // What waits for another held path.
-  waits_for_edit: { ...ALONE, isAutomatic: true },
+  waits_for_edit: ALONE,
   waits_for_path: ALONE,
 
   // What `wn` can't record.
@@ -138,8 +136,8 @@ export function heldPath(reason: HoldReason, path: string, why: Advice | UserTex
   return { ...skippedPath(path, why), reason, ...HOLDS[reason].fields };
 }
 
-export function failsCommit({ reason, reported }: HeldPath): boolean {
-  return HOLDS[reason].fails !== 'none' && reported !== true;
+export function isKeptOutByRule({ reason }: Pick<HeldPath, 'reason'>): boolean {
+  return HOLDS[reason].fails === 'none';
 }
 
 /** Every unwritten path makes a command exit with 3. */

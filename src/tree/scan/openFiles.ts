@@ -5,9 +5,8 @@
  */
 import { bufferOf } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
-import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
-import { OPEN_FOR_WRITING } from '../../core/fileStat.js';
-import type { Storage, WorkDir } from '../../core/ports.js';
+import { OPEN_FOR_WRITING, isDatedBefore } from '../../core/fileStat.js';
+import type { WorkDir } from '../../core/ports.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { hasSqliteHeader } from '../../core/sqliteFiles.js';
@@ -20,16 +19,24 @@ import {
   PROGRAM_HEAD_BYTES,
 } from '../text/programContent.js';
 import type { Schema } from '../fields/schema.js';
-import { matchesPathFilter } from '../paths/names.js';
-import type { TreeState } from '../snapshot/state.js';
 import type { ScannedItem, ScanResult } from './scan.js';
-import { heldPath, type HeldPath } from '../paths/holds.js';
+import { heldPath, type HeldPath, type HoldReason } from '../paths/holds.js';
+import type { HoldsOfRun, RecordedHold } from './holdRecord.js';
+import type { TrackedFolder } from '../write/plan.js';
+import { parseJson } from '../../core/encoding/json.js';
+import { decodeSettingsFile } from '../../core/text/encodings.js';
+import {
+  exceededDataLimit,
+  isDataFile,
+  isJsonFile,
+  isValidData,
+} from '../../crdt/merge/data/mergeData.js';
+import { withoutHeld } from './leftOut.js';
 
-const RECORD_PATH = 'tree/open-files.json';
-/** A shorter wait of code or settings is how scripts work, and no reason for a mail. */
-export const SILENT_WAIT_MS = 5 * 60_000;
-/** Archives, exports and downloads take longer. */
-export const LONG_SILENT_WAIT_MS = 60 * 60_000;
+/** A program may keep its state file open for good. After this time without a write, it is likely whole. */
+const SETTLED_MS = 24 * 3_600_000;
+/** A larger data file stays held, because nothing shows that it is whole. */
+const PARSED_BYTES_MAX = 64 * 1024 * 1024;
 /** Office programs keep a document open between saves. Most of these formats are ZIP archives. */
 const OFFICE_DOCUMENT = /\.(?:(?:do[ct]|xl[st]|pp[st]|pot)[xmb]?|f?o[dt][tspg]|rtf)$/i;
 /** A ZIP archive begins with the first signature. Its last 22 bytes begin with the second. */
@@ -37,39 +44,23 @@ const ZIP = { start: 'PK\x03\x04', end: 'PK\x05\x06', endBytes: 22 };
 /** Such as `access_log`, `syslog.1` and `nohup.out`, whatever their lines look like. */
 const LOG_NAME = /log(?:[.-]\d[\d.-]*)?$|\.(?:out|err)$/i;
 
-/** A changed file that automatic commits have left out since that time of the wall clock. */
-export type OpenFileWait = readonly [path: string, sinceMs: number, silentMs?: number];
+type OpenReason = Extract<HoldReason, 'open' | 'being_written'>;
 
-interface Places {
-  readonly dir: WorkDir;
-  readonly state: TreeState;
+interface Places extends TrackedFolder {
   readonly schema: Schema;
 }
 
-export function readOpenFileWaits(storage: Storage): readonly OpenFileWait[] {
-  return readJsonList(storage, RECORD_PATH);
-}
-
-/** Replaces the waits at and below `under`, or all. */
-export function storeOpenFileWaits(
-  storage: Storage,
-  waits: readonly OpenFileWait[],
-  under?: readonly string[],
-): Promise<void> {
-  const others = readOpenFileWaits(storage).filter(([path]) => !matchesPathFilter(path, under));
-  return writeJsonList(storage, RECORD_PATH, [...others, ...waits]);
+export function isOpenFileHold(
+  hold: RecordedHold,
+): hold is RecordedHold & { readonly reason: OpenReason } {
+  return hold.reason === 'open' || hold.reason === 'being_written';
 }
 
 /**
  * Moves such files to `refused`. Call it before the search for moves: after `mv a.conf a.old`, the
  * move must wait for the new `a.conf`, too.
  */
-export function withoutOpenFiles(
-  places: Places,
-  found: ScanResult,
-  earlier: readonly OpenFileWait[],
-  nowMs: number,
-): { readonly found: ScanResult; readonly waits: readonly OpenFileWait[] } {
+export function withoutOpenFiles(places: Places, found: ScanResult, holds: HoldsOfRun): ScanResult {
   const { dir, schema } = places;
   // Asking the system starts a program, which the save of a note shouldn't wait for.
   const asked = [...found.added, ...found.modified].filter(
@@ -79,23 +70,34 @@ export function withoutOpenFiles(
         !(LOG_NAME.test(path) || schema.isLog(path) || isPlainNote(path))),
   );
   const open = dir.openForWriting(asked.map(({ path }) => path));
-  const since = new Map(earlier.map(([path, sinceMs]) => [path, sinceMs]));
-  const waits = asked.flatMap((item): OpenFileWait[] => {
-    const { path } = item;
-    const silentMs = open.has(path) ? silentWaitOf(places, item) : null;
-    return silentMs === null ? [] : [[path, Math.min(since.get(path) ?? nowMs, nowMs), silentMs]];
+  const held = asked.flatMap((item) => {
+    const reason = open.has(item.path) ? reasonToWait(places, item) : null;
+    return reason === null || hasSettled(places, item, holds) ? [] : stillOpen(reason, item.path);
   });
-  if (waits.length === 0) return { found, waits };
-  const waiting = new Set(waits.map(([path]) => path));
-  return {
-    found: {
-      ...found,
-      added: found.added.filter(({ path }) => !waiting.has(path)),
-      modified: found.modified.filter(({ path }) => !waiting.has(path)),
-      refused: [...found.refused, ...[...waiting].map(stillOpen)],
-    },
-    waits,
-  };
+  return withoutHeld(found, held);
+}
+
+/** Whether nobody has written to the file for a day, and nothing shows that its writer got stuck. */
+function hasSettled({ dir, state }: Places, item: ScannedItem, holds: HoldsOfRun): boolean {
+  const { path, stat } = item;
+  const dayAgoMs = holds.nowMs - SETTLED_MS;
+  // The record helps if the file's time is wrong, as on a network drive with another clock.
+  const foundMs = holds.isNewEdit(path) ? Infinity : holds.earlier.get(path)!.editedMs;
+  if (foundMs > dayAgoMs && !isDatedBefore(stat, dayAgoMs)) return false;
+  if (stat.size === 0 || 2 * stat.size < (state.entries.get(path)?.stamp?.size ?? 0)) return false;
+  return orNull(() => parses(dir, item)) === true;
+}
+
+/** True for the formats that `wn` can't check. */
+function parses(dir: WorkDir, item: ScannedItem): boolean {
+  const { path, stat } = item;
+  if (!isDataFile(path)) return !isCutArchive(dir, item);
+  const bytes = stat.size > PARSED_BYTES_MAX ? null : dir.read(path);
+  if (bytes === null) return false;
+  const text = decodeSettingsFile(bytes);
+  // `isValidData` passes a text that is too large to merge.
+  const isLargeJson = isJsonFile(path) && exceededDataLimit(path, text) !== undefined;
+  return isLargeJson ? parseJson(text) !== undefined : isValidData(path, text);
 }
 
 /** Only its lines show whether `example.org` or `pins.txt` is a note. */
@@ -104,7 +106,7 @@ function isPlainNote(path: string): boolean {
 }
 
 /** Null if the open file needn't wait. */
-function silentWaitOf(places: Places, item: ScannedItem): number | null {
+function reasonToWait(places: Places, item: ScannedItem): OpenReason | null {
   const { dir, schema } = places;
   const { path, stat } = item;
   const head = orNull(() => dir.read(path, PROGRAM_HEAD_BYTES));
@@ -114,11 +116,11 @@ function silentWaitOf(places: Places, item: ScannedItem): number | null {
   // A file of unknown kind that grows is a log.
   const isAppended = isText && hasOnlyGrown(places, item);
   const facts = { schema, isExecutable: stat.executable, isAppended };
-  if (isProgramContent(path, head.length > 0 ? head : null, facts)) return SILENT_WAIT_MS;
+  if (isProgramContent(path, head.length > 0 ? head : null, facts)) return 'open';
   const isWhole = OFFICE_DOCUMENT.test(path)
-    ? isSavedDocument(dir, item, head)
+    ? stat.size >= ZIP.endBytes && !isCutArchive(dir, item)
     : isAppended || (isNote(path) && isNoteForPeople(path, bufferOf(head).toString('latin1')));
-  return isWhole ? null : LONG_SILENT_WAIT_MS;
+  return isWhole ? null : 'being_written';
 }
 
 /** The size alone doesn't tell: an export that is written again may have passed its old size. */
@@ -129,23 +131,16 @@ function hasOnlyGrown({ dir, state }: Places, { path, stat }: ScannedItem): bool
   return size <= stat.size && orNull(() => hashOfFile(dir, path, size)) === entry.hash;
 }
 
-function isSavedDocument(dir: WorkDir, { path, stat }: ScannedItem, head: Uint8Array): boolean {
-  const begins = (bytes: Uint8Array | null, signature: string): boolean =>
-    bytes !== null && bufferOf(bytes).toString('latin1', 0, signature.length) === signature;
-  if (stat.size < ZIP.endBytes) return false;
-  const tail = () => dir.read(path, ZIP.endBytes, stat.size - ZIP.endBytes);
-  return !begins(head, ZIP.start) || begins(orNull(tail), ZIP.end);
+function isCutArchive(dir: WorkDir, { path, stat }: ScannedItem): boolean {
+  const has = (signature: string, at: number): boolean => {
+    const bytes = at < 0 ? null : orNull(() => dir.read(path, signature.length, at));
+    return bytes !== null && bufferOf(bytes).toString('latin1') === signature;
+  };
+  return has(ZIP.start, 0) && !has(ZIP.end, stat.size - ZIP.endBytes);
 }
 
-export function hasLasted(
-  [, sinceMs, silentMs = SILENT_WAIT_MS]: OpenFileWait,
-  nowMs: number,
-): boolean {
-  return nowMs - sinceMs >= silentMs;
-}
-
-export function stillOpen(path: string): HeldPath {
-  return heldPath('open', path, {
+export function stillOpen(reason: OpenReason, path: string): HeldPath {
+  return heldPath(reason, path, {
     message: say`${OPEN_FOR_WRITING.message}, so it may be half written`,
     repair: say`close it, or commit it as it is: ${wn('commit', [workspacePath(path)])}`,
   });
