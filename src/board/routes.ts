@@ -339,7 +339,8 @@ async function resolve(
   { id, body }: RouteRequest,
 ): Promise<api.UndoableResult> {
   const { key, keep } = expectObject(body);
-  if (keep !== 'mine' && keep !== 'theirs' && keep !== 'both') throw malformed('keep');
+  if (keep !== 'mine' && keep !== 'theirs' && keep !== 'both' && keep !== 'join')
+    throw malformed('keep');
   const options = { key: expectText(key, 'key'), keep } as const;
   const outcome = await session.live.commit(() => resolveConflict(session, id, options));
   return { commit: commitIdOrNull(outcome) };

@@ -92,7 +92,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   static override readonly reports = true;
   static override readonly hasFinalResult = true;
   static override readonly result =
-    `{workspace, path, commits, note?, expires?, endsEarly?: {asked, why}, remote?: {name, url}, installed?: {path, version}, granted?: {cap, device, deviceName, act, path, expires, endsEarly?}, folder?: ${ADOPTED_FILES_SHAPE}, unwritten?: [{path, reason, why}], ` +
+    `{workspace, path, commits, note?, expires?, endsEarly?: {asked, why}, remote?: {name, url}, installed?: {path, version}, granted?: {cap, device, deviceName, act, path, expires, endsEarly?}, folder?: ${ADOPTED_FILES_SHAPE}, unwritten?: [{path, reason, why, repair?}], ` +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected async execute(): Promise<Outcome<Cloned>> {

@@ -38,7 +38,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'fields, whole files, deletes, names and moves.\n\n' +
     'To resolve a conflict, edit that place and commit, or use --resolve. Use mine or ours to keep ' +
     'what this device wrote, theirs to keep the other version, and both to keep the two versions ' +
-    'of a text, or of a whole file as two files, unless that file has had a strong commit or a claim. kept chooses the version in the file, ' +
+    'of a text, or of a whole file as two files, unless that file has had a strong commit or a claim. join makes one file of two new texts with one name. kept chooses the version in the file, ' +
     'and lost the other one. If this device wrote both versions, in two copies, mine is this copy’s. ' +
     'At a terminal, you can also name a version as the list does: by its text, by its author, or as first or other. ' +
     'Any other value replaces the versions, and keeps the space around them; for a name conflict, it is the new name. ' +
@@ -57,8 +57,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'If you typed on at the place while wn commits by itself, you may not have seen the other ' +
     'version. This command then lists it as typed over, until you dismiss it in WN-CONFLICTS.md, or with --resolve kept.\n\n' +
     'If your editor may have saved an old version over received changes, this command lists the ' +
-    'stale save until you answer with --stale-save. restore brings those changes back, undo keeps ' +
-    'the file as you saved it, and dismiss leaves it as it is now. For one file, --resolve theirs, mine and kept do the same.\n\n' +
+    'stale save until you answer with --stale-save. restore restores the lines, keep or undo keeps ' +
+    'the save, and dismiss leaves the file as it is now. If a committed save has dropped lines, their author sees it, too, ' +
+    'and either of you can answer. For one file, --resolve works as well.\n\n' +
     'If your strong commit has lost a race, the disputed places are listed, too, but only in this copy. ' +
     'Resolve each with --resolve, with --mergetool, or by editing it after wn has shown it. That commits nothing, ' +
     'so run the strong commit again. With --strong, the last choice does that, with all its files, its message and its conditions. Code and settings stay as you wrote them ' +
@@ -73,7 +74,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   };
   static override readonly flags = {
     resolve: Flags.string({
-      helpValue: 'mine|theirs|kept|lost|both|VALUE',
+      helpValue: 'mine|theirs|kept|lost|both|join|VALUE',
       description: 'Resolve the conflicts at PATH.',
     }),
     literal: Flags.boolean({
@@ -100,7 +101,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     }),
     late: Flags.boolean({ description: 'Only late work under a claim.' }),
     'stale-save': Flags.string({
-      options: STALE_SAVE_ANSWERS,
+      options: [...STALE_SAVE_ANSWERS, 'undo'],
       exclusive: [...NOT_WITH_TOOL, 'mergetool', 'tool', 'strong', 'token'],
       description: 'Answer for the stale saves at PATH.',
     }),
@@ -116,7 +117,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit, copy?, alsoBy?}], place?: {line, before, after, keptBy, lead?, tail?, keptWaits?}, reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit, copy?, alsoBy?}], isWaiting?, isUncommitted?, isDecided?, needsStrong?, hint?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?, waitsForChoices?: [path], toCommit?: [path], commitWith?: [command], …} as in wn commit; with a merge tool also unresolved?: [{path, why}]';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit, copy?, alsoBy?}], place?: {line, before, after, keptBy, lead?, tail?, keptWaits?}, reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit, copy?, alsoBy?}], isWaiting?, canJoin?, isUncommitted?, isDecided?, needsStrong?, hint?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?, savedBy?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?, waitsForChoices?: [path], toCommit?: [path], commitWith?: [command], …} as in wn commit; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   protected async execute(): Promise<Outcome<ConflictsResult>> {
@@ -126,7 +127,8 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const request = { context, repository, path, flags };
     if (flags.resolve !== undefined) return this.resolve(request, flags.resolve);
     if (flags.mergetool || flags.tool !== undefined) return this.openTool(request);
-    const forSaves = STALE_SAVE_ANSWERS.find((each) => each === flags['stale-save']);
+    const word = flags['stale-save'] === 'undo' ? 'keep' : flags['stale-save'];
+    const forSaves = STALE_SAVE_ANSWERS.find((each) => each === word);
     if (forSaves !== undefined) this.requirePath('--stale-save');
     const answered = forSaves && (await chooseForStaleSaves(request, forSaves));
     await refreshConflictsFile(repository);

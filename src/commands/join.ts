@@ -101,7 +101,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   static override readonly reports = true;
   static override readonly hasFinalResult = true;
   static override readonly result =
-    `{workspace, path, commits, note?, renewed?, act?, below?, besides?, expires, member?: as in wn member list, files?, inviter?: {device, name}, way?, folder?: ${ADOPTED_FILES_SHAPE}, unwritten?: [{path, reason, why}], ` +
+    `{workspace, path, commits, note?, renewed?, act?, below?, besides?, expires, member?: as in wn member list, files?, inviter?: {device, name}, way?, folder?: ${ADOPTED_FILES_SHAPE}, unwritten?: [{path, reason, why, repair?}], ` +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected async execute(): Promise<Outcome<JoinResult>> {

@@ -47,7 +47,7 @@ export default class Recover extends WnCommand<typeof Recover, Recovered> {
     'wn restore-backup notes.backup notes && wn -C notes recover --key notes.recovery',
   ];
   static override readonly reports = true;
-  static override readonly result = `{workspace, device, name, regained, hasMembers?, path?, commits?, expires?, note?, unwritten?: [{path, reason, why}], ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
+  static override readonly result = `{workspace, device, name, regained, hasMembers?, path?, commits?, expires?, note?, unwritten?: [{path, reason, why, repair?}], ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected async execute(): Promise<Outcome<Recovered>> {
     // Closes the repository that `wn batch` may have open, since it could hold the lock.

@@ -30,7 +30,7 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
   static override readonly examples = ['wn restore-backup /mnt/backup/notes.backup notes'];
   static override readonly reports = true;
   static override readonly result =
-    '{workspace, name, path, commits, device, sameDevice, lacks?, unwritten?: [{path, reason, why}], ' +
+    '{workspace, name, path, commits, device, sameDevice, lacks?, unwritten?: [{path, reason, why, repair?}], ' +
     REFUSED_COMMITS_SHAPE +
     '}';
 

@@ -21,7 +21,7 @@ export default class Unbundle extends WnCommand<typeof Unbundle, UnbundleResult>
   static override readonly examples = ['wn unbundle /media/stick/notes.bundle'];
   static override readonly reports = true;
   static override readonly result =
-    '{commits, added, pending, blobs, applied, conflicts, unwritten?: [{path, reason, why}], quarantined?, early?: [text], note?, ' +
+    '{commits, added, pending, blobs, applied, conflicts, unwritten?: [{path, reason, why, repair?}], quarantined?, early?: [text], note?, ' +
     REFUSED_COMMITS_SHAPE +
     '}';
 

@@ -260,6 +260,8 @@ export const DATA_FILES: readonly DataFileRow[] = [
         'the owner, group, mode and access lists that paths last had here, by hashes of the paths',
       'tree/place.json':
         'the times in `.wn` that show a restore, as of the last comparison with the history',
+      'tree/editors.json':
+        'the worknodes of the notes that an editor had open when they were replaced',
       'tree/held.json tree/late-edits tree/privacy-changes.json tree/revocations tree/told':
         'worknodes and revocations that are held back or were reported',
     },

@@ -26,6 +26,7 @@ import {
 import type { Rng, Spool } from '../core/ports.js';
 import { maskSecrets } from '../core/text/secretPatterns.js';
 import type { DraftRights } from './rights/draftRights.js';
+import { dropMarkSalt, isDropMark, type DropMark } from '../core/model/dropMark.js';
 
 export interface EncodedOpGroup {
   /** Null for a full group of a draft, which keeps only the bytes: they take far less memory. */
@@ -72,8 +73,8 @@ export interface OpSink {
    * as `n++` does.
    */
   noteRelative?(field: { readonly node: NodeId; readonly path: FieldPath }): void;
-  /** Only ordinary drafts have this method. It ties the change to a claim. */
-  mark?(mark: ClaimMark): void;
+  /** Only ordinary drafts have this method. It ties the change to a claim, or to dropped lines. */
+  mark?(mark: ClaimMark | DropMark): void;
   /** True if the caller will have the group write this op, so the group may own its field. */
   isForGroup?(op: Op): boolean;
   /**
@@ -130,7 +131,7 @@ export class Draft implements OpSink {
   spool: Spool | undefined;
   private needsParts = false;
   private saltPrefix: Uint8Array | null = null;
-  private readonly marks: ClaimMark[] = [];
+  private readonly marks: (ClaimMark | DropMark)[] = [];
 
   constructor(
     private readonly device: DeviceId,
@@ -159,14 +160,16 @@ export class Draft implements OpSink {
     this.kept = this.isCut = true;
   }
 
-  mark(mark: ClaimMark): void {
+  mark(mark: ClaimMark | DropMark): void {
     this.marks.push(mark);
     this.keep();
   }
 
-  /** The groups with the claim marks, in one list for each commit that they need. */
+  /** The groups with the marks, in one list for each commit that they need. */
   markGroups(): readonly (readonly EncodedOpGroup[])[] {
-    const groups = this.marks.map((mark) => markGroup(claimMarkSalt(mark)));
+    const groups = this.marks.map((mark) =>
+      markGroup(isDropMark(mark) ? dropMarkSalt(mark) : claimMarkSalt(mark)),
+    );
     return slicesOf(groups, MARKS_PER_COMMIT_MAX);
   }
 
@@ -174,11 +177,11 @@ export class Draft implements OpSink {
     return this.size === 0 && !this.kept;
   }
 
-  /** True if it revokes a capability or settles late work. Both apply to what the author had seen. */
+  /** True if it revokes a capability, settles late work or answers a drop. These apply to what the author had seen. */
   get decidesOnPast(): boolean {
     return (
       this.isCut ||
-      this.marks.some(({ kind }) => kind === 'settled') ||
+      this.marks.some(({ kind }) => kind === 'settled' || kind === 'answered') ||
       this.control.some((ops) => ops.some(({ op }) => op === 'revoke'))
     );
   }

@@ -32,6 +32,12 @@ const PROGRAM_FILES: Record<string, Versions> = {
     change('3', '30'),
   ),
   'requirements.txt': versions('a==1|b==2|c==3|d==4|', append('evil==9'), change('b==2', 'b==3')),
+  'site.conf': versions(SSHD, append('DenyUsers all'), change('UsePAM yes|', '')),
+  'last.json': versions(
+    '{|  "a": 1,|  "b": 2,|  "c": 3|}|',
+    change('  "a"', '  "on": true,|  "a"'),
+    change(',|  "c": 3', ''),
+  ),
   'limits.txt': versions('a=1|b=2|c=3|d=4|', append('debug=true'), change('b=2', 'b=3')),
 };
 const NOTE = versions(TODO, append('- Call the plumber.'), change('milk', 'oat milk'));
@@ -50,6 +56,8 @@ describe('a save that lacks what arrived', () => {
     ({ desk, lap, dispose } = await workspaceOfTwo(opened));
     for (const [path, [, arrived]] of all) desk.write(path, form(arrived));
     await desk.ok('commit');
+    // Without an editor's swap file, a note is committed as it was saved.
+    lap.write('.todo.md.swp', '');
     await lap.ok('pull');
     for (const [path, [, , saved]] of all) lap.write(path, form(saved));
   }
@@ -87,7 +95,7 @@ describe('a save that lacks what arrived', () => {
     const file = PROGRAM_FILES['sshd.conf']!;
     await saveOver({ 'sshd.conf': file }, form);
     await lap.run('commit');
-    assert.deepEqual((await lap.text('conflicts')).split('\n').slice(2, 4), [
+    assert.deepEqual((await lap.text('conflicts')).split('\n').slice(1, 3), [
       '  dropped    PermitRootLogin yes',
       '  old text   PermitRootLogin no',
     ]);
@@ -154,6 +162,27 @@ describe('a save that lacks what arrived', () => {
     await lap.ok('commit');
   });
 
+  for (const [what, saved] of [
+    ['only takes the arrived change back', SSHD],
+    ['leaves under half of the file', 'Port 22|UsePAM yes|LogLevel INFO|'],
+  ] as const) {
+    it(`is meant if it ${what}`, async () => {
+      await saveOver({ 'sshd.conf': versions(SSHD, append('DenyUsers all'), () => saved) });
+      await lap.ok('commit');
+      await assertOnBoth('sshd.conf', lines(saved));
+    });
+  }
+
+  it('gets no hint for a commit that would do nothing', async () => {
+    await saveOver({ 'sshd.conf': PROGRAM_FILES['sshd.conf']! });
+    assert.match(await lap.onTerminal('conflicts'), /^\S*sshd\.conf/);
+    const hints = [
+      await lap.onTerminal('status'),
+      JSON.stringify((await lap.ok('status')).findings),
+    ];
+    assert.doesNotMatch(hints.join(), /wn (commit|sync)/);
+  });
+
   it('is forgotten after wn restore', async () => {
     await saveOver({ 'todo.md': NOTE });
     await lap.run('commit');
@@ -171,6 +200,7 @@ describe('a save that lacks what arrived', () => {
 
   for (const answer of [
     'commit todo.md --force',
+    'conflicts todo.md --stale-save keep',
     'conflicts todo.md --stale-save undo',
     'conflicts todo.md --stale-save dismiss',
     'conflicts todo.md --resolve mine',

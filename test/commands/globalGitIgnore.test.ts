@@ -21,11 +21,16 @@ describe('the global Git ignore file', () => {
   afterEach(() => dispose());
 
   for (const command of ['commit -q', 'schedule run --commit --quiet']) {
-    it(`keeps wn ${command} from taking such a file, until a commit names it`, async () => {
+    it(`keeps wn ${command} from taking such a file, says so once, and fails nothing`, async () => {
       for (const path of ['b.md', 'diary.local.md', 'x/private/y/c.md']) desk.write(path, path);
       const { exit, result } = await desk.run(...command.split(' '));
+      assert.deepEqual(pathsOf({ refused: result.keptOut }), ['diary.local.md', 'x/private']);
       const held = ['diary.local.md', 'x/private'];
-      assert.deepEqual([exit, pathsOf(result), pathsOf(await desk.ok('status'))], [3, held, held]);
+      assert.deepEqual([exit, pathsOf(result), pathsOf(await desk.ok('status'))], [0, held, held]);
+      const again = await desk.run(...command.split(' '));
+      assert.deepEqual([again.exit, again.text, again.result?.keptOut], [0, '', undefined]);
+      const status = await desk.ok('status', '--check');
+      assert.deepEqual([status.leftOut, status.findings], [undefined, []]);
       assert.doesNotMatch(await desk.text('show', '--stat'), /diary|private/);
       await desk.ok('commit', ...held);
       assert.match(await desk.text('show', '--stat'), /diary[^]*c\.md/);

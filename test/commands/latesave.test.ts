@@ -1,8 +1,9 @@
-/** An editor that was opened before a pull, and saves after it. */
+/** An editor that was opened before a pull, keeps a swap file beside the note, and saves after the pull. */
 import assert from 'node:assert/strict';
 import { openCopy, passCommits } from '../../bench/longHistory.js';
 import { AUTOSAVE_MESSAGE } from '../../src/repo/history/autosave.js';
 import { workspaceOfTwo, type Machine } from './machine.js';
+import { sharedClock } from './clock.js';
 
 const NOTE = 'First.\n\nSecond.\n\nThird.\n';
 const ARRIVED = 'A paragraph of the other device.\n';
@@ -20,6 +21,7 @@ describe('the automatic commit of a note that is saved after a pull', function (
     ({ desk, lap, dispose } = await workspaceOfTwo({ 'note.md': NOTE }));
     desk.write('note.md', `${NOTE}\n${ARRIVED}`);
     await desk.ok('commit');
+    lap.write('.note.md.swp', '');
     await lap.ok('pull');
     assert.equal(lap.read('note.md'), `${NOTE}\n${ARRIVED}`);
   });
@@ -37,7 +39,7 @@ describe('the automatic commit of a note that is saved after a pull', function (
   it('stays a finding, whose command takes it back and keeps later edits', async () => {
     const saved = NOTE.replace('First.', 'First, edited.');
     lap.write('note.md', saved);
-    const hint = 'wn conflicts note.md --stale-save undo';
+    const hint = 'wn conflicts note.md --stale-save keep';
     assert.ok((await lap.text('schedule', 'run', '--commit')).includes(hint));
     lap.write('note.md', `# Title\n\n${lap.read('note.md')}`);
     await autosave(lap);
@@ -60,15 +62,12 @@ describe('the automatic commit of a note that is saved after a pull', function (
     assert.equal((await lap.ok('status')).staleSaves, undefined);
   });
 
-  it('stands if it adds more than the old version had, and lists what it dropped', async () => {
-    const hint = 'wn conflicts note.md --stale-save restore';
-    const saved = `${NOTE}\nOne more. And another. Then a third. And the last of four.\n`;
+  it('keeps what had arrived, however much the editor adds or deletes', async () => {
+    const saved =
+      'First.\n\nOne more. And another. Then a third. And the last of four.\n\nThird.\n';
     lap.write('note.md', saved);
     await autosave(lap);
-    assert.equal(lap.read('note.md'), saved);
-    assert.deepEqual((await lap.ok('conflicts')).staleSaves, [
-      { path: 'note.md', kind: 'dropped', added: [], removed: [ARRIVED.trim()], hint },
-    ]);
+    assert.equal(desk.read('note.md'), `${saved}\n${ARRIVED}`);
   });
 
   it('is as it was saved once an earlier save has held what arrived', async () => {
@@ -80,20 +79,70 @@ describe('the automatic commit of a note that is saved after a pull', function (
     assert.equal(lap.read('note.md'), saved);
   });
 
-  it('restores it once, and a quiet scheduled run says so', async () => {
-    lap.write('note.md', NOTE.replace('First.', 'First, edited.'));
-    const { text } = await lap.run('schedule', 'run', '--commit', '--quiet');
-    assert.match(text, /note\.md was saved without changes/);
-    assert.match(lap.read('note.md'), /other device/);
-    const again = NOTE.replace('First.', 'First, edited twice.');
-    lap.write('note.md', again);
+  it('restores it at each save with a further edit, and a quiet scheduled run says so', async () => {
     const quietRun = async () => (await lap.run('schedule', 'run', '--commit', '--quiet')).text;
+    let saved = NOTE;
+    for (const word of ['First', 'Second', 'Third']) {
+      lap.write('note.md', (saved = saved.replace(`${word}.`, `${word}, edited.`)));
+      assert.match(await quietRun(), /note\.md was saved without changes/);
+      assert.equal(desk.read('note.md'), `${saved}\n${ARRIVED}`);
+    }
+    lap.write('note.md', saved);
     assert.match(await quietRun(), /dropped +A paragraph of the other device/);
-    assert.deepEqual([lap.read('note.md'), desk.read('note.md')], [again, again]);
+    assert.deepEqual([lap.read('note.md'), desk.read('note.md')], [saved, saved]);
     assert.equal(await quietRun(), '');
     await lap.ok('conflicts', 'note.md', '--stale-save', 'restore');
-    assert.equal(lap.read('note.md'), `${again}\n${ARRIVED}`);
+    assert.equal(lap.read('note.md'), `${saved}\n${ARRIVED}`);
   });
+
+  it('also two days later, after more arrivals than a file keeps otherwise', async () => {
+    let text = `${NOTE}\n${ARRIVED}`;
+    for (let count = 0; count < 14; count++) {
+      desk.write('note.md', (text += `Line ${count}.\n`));
+      await desk.ok('commit');
+      await lap.ok('pull');
+    }
+    sharedClock(lap).aheadMs += 2 * 24 * 3_600_000;
+    lap.write('note.md', NOTE.replace('First.', 'First, edited.'));
+    await autosave(lap);
+    assert.equal(desk.read('note.md'), text.replace('First.', 'First, edited.'));
+  });
+
+  it('also if the editor has closed after its save', async () => {
+    lap.write('note.md', NOTE.replace('First.', 'First, edited.'));
+    lap.remove('.note.md.swp');
+    await lap.ok('pull');
+    assert.deepEqual((await autosave(lap)).late, ['note.md']);
+  });
+
+  it('is as it was saved once a run has found the editor closed, and the note unchanged', async () => {
+    lap.remove('.note.md.swp');
+    await autosave(lap);
+    lap.write('.note.md.swp', '');
+    const saved = NOTE.replace('First.', 'First, edited.');
+    lap.write('note.md', saved);
+    await autosave(lap);
+    assert.equal(desk.read('note.md'), saved);
+  });
+
+  for (const [what, arrived, typed] of [
+    ['a line that both have changed', 'Third. Sorted on 8 January.', 'Third. Sorted on 9 January.'],
+    ['a line that may be the other one, corrected', 'Third.\nMilk: 2', 'Third.\nMilk: 3'],
+  ] as const) {
+    it(`is held if the lines would go back into ${what}`, async () => {
+      const opened = lap.read('note.md');
+      desk.write('note.md', opened.replace('Third.', arrived));
+      await desk.ok('commit');
+      await lap.ok('pull');
+      lap.write('note.md', opened.replace('Third.', typed));
+      const { exit, result } = await lap.run('schedule', 'run', '--commit');
+      assert.deepEqual([exit, result.refused[0].reason], [3, 'stale_save']);
+      assert.equal(lap.read('note.md'), opened.replace('Third.', typed));
+      await lap.ok('conflicts', 'note.md', '--stale-save', 'keep');
+      await lap.ok('sync');
+      assert.equal(desk.read('note.md'), opened.replace('Third.', typed));
+    });
+  }
 
   it('also after several pulls', async () => {
     desk.write('note.md', `${NOTE}\n${ARRIVED}\nAnd one more paragraph.\n`);
@@ -128,7 +177,7 @@ describe('the automatic commit of a note that is saved after a pull', function (
   });
 
   for (const [what, arrived, typed] of [
-    ['in the same paragraph', ' Ann brings cake.', ' Ben has lamps.'],
+    ['in the same paragraph', '\nAnn brings cake.', '\nBen has lamps.'],
     ['that shares letters with what arrived', '\nSee the tent.', '\nSome other tea is on its way.'],
   ] as const) {
     it(`keeps both where the editor added a sentence ${what}`, async () => {
@@ -178,7 +227,7 @@ describe('the automatic commit of a note that is saved after a pull', function (
 
   for (const [what, saved] of [
     ['what arrived was deleted, and nothing else', NOTE],
-    ['what arrived was edited', `${NOTE}\n${ARRIVED.replace('other', 'second')}`],
+    ['what arrived has got more words', `${NOTE}\n${ARRIVED.replace('other', 'other new')}`],
     ['a part of it was deleted', `First.\n\n${ARRIVED}`],
   ] as const) {
     it(`is as it was saved where ${what}`, async () => {

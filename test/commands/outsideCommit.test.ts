@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { LONG_SILENT_WAIT_MS, SILENT_WAIT_MS } from '../../src/tree/scan/openFiles.js';
 import { needs } from '../support/needs.js';
 import { skip } from '../support/skip.js';
 import { sharedClock } from './clock.js';
 import { type Json, type Machine, workspaceOfTwo } from './machine.js';
+import { HOLDS } from '../../src/tree/paths/holds.js';
 
 const pathsOf = (items: readonly { path: string }[] = []) => items.map(({ path }) => path).sort();
 
@@ -294,11 +294,11 @@ describe('outside of a commit', () => {
       openOn(lap, 'grown.csv', '2,new\n', 'a');
       openOn(lap, 'saved.docx', whole);
       await cron();
-      sharedClock(lap).aheadMs += SILENT_WAIT_MS;
+      sharedClock(lap).aheadMs += HOLDS.open.silentMs;
       assert.equal((await cron()).exit, 0);
       for (const [path, text] of Object.entries(before)) assert.equal(desk.read(path), text);
       for (const path of ['grown.csv', 'saved.docx']) assert.equal(desk.read(path), lap.read(path));
-      sharedClock(lap).aheadMs += LONG_SILENT_WAIT_MS;
+      sharedClock(lap).aheadMs += HOLDS.being_written.silentMs;
       const { exit, result } = await cron();
       const waiting = [...Object.keys(before), 'begun.mp4'].sort();
       assert.deepEqual([exit, pathsOf(result.refused)], [3, waiting]);
@@ -325,7 +325,7 @@ describe('outside of a commit', () => {
       openOn(lap, 'deny.conf', 'deny 3;\n');
       await cron();
       assert.equal((await lap.ok('status')).leftOut, undefined);
-      sharedClock(lap).aheadMs += SILENT_WAIT_MS;
+      sharedClock(lap).aheadMs += HOLDS.open.silentMs;
       const { exit, result } = await cron();
       assert.deepEqual([exit, pathsOf(result.refused)], [3, ['deny.conf']]);
       assert.match(

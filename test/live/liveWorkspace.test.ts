@@ -7,10 +7,10 @@ import { ConflictWatch } from '../../src/app/trouble/watchTrouble.js';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { WnError } from '../../src/core/errors.js';
-import { SILENT_WAIT_MS } from '../../src/tree/scan/openFiles.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfOne } from '../commands/machine.js';
 import { settle, SimClock } from '../sim/clock.js';
+import { HOLDS } from '../../src/tree/paths/holds.js';
 
 interface FakeWatch {
   folders: readonly string[];
@@ -219,7 +219,7 @@ describe('a live workspace', () => {
       desk.write(path, 'port = 80\n');
       filesWatch().notify(path);
     }
-    await clock.advance(SILENT_WAIT_MS - 5_000);
+    await clock.advance(HOLDS.open.silentMs - 5_000);
     assert.deepEqual([has('site.conf'), has('site.log'), reported], [false, true, []]);
     await clock.advance(10_000);
     assert.deepEqual(reported, ['site.conf']);

@@ -11,8 +11,9 @@ import { commitKey, includes, type CommitRef, type Frontier } from '../../repo/h
 import { nodeAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
-import { commitsOfConflict, editsOnlyIn } from '../../tree/conflicts/conflictSides.js';
+import { commitsOfConflict } from '../../tree/conflicts/conflictSides.js';
 import { holdsFrom } from './holdersWork.js';
+import { editsOnlyIn } from '../../tree/text/editedBase.js';
 
 export function findConflictHidingWork(
   replica: Replica,

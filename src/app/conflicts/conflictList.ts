@@ -29,7 +29,7 @@ import {
 import { parseAnswer, placeOfValue } from './parseAnswer.js';
 import { LOST_RACES } from './raceSource.js';
 import { STALE_SAVES, TYPED_OVER } from './saveSources.js';
-import { SHARED_CONFLICTS } from './sharedSource.js';
+import { SHARED_CONFLICTS, joinSharedNotes } from './sharedSource.js';
 import { showDevice } from '../../core/model/ids.js';
 import { notice } from '../workspace/context.js';
 import { mineAgainstOwnChange } from './presentState.js';
@@ -90,6 +90,10 @@ export async function answerConflicts(
   takesSecrets = false,
 ): Promise<{ readonly result: ResolvedResult; readonly where: string | null }> {
   const [source, listed] = await firstSourceAt(request);
+  const isAboutNames =
+    source === SHARED_CONFLICTS && listed.some(({ result }) => result.kind === 'name');
+  if (word === 'join' && isAboutNames && !request.flags.literal)
+    return { result: await joinSharedNotes(request), where: null };
   const parsed = await parseAnswer(request, listed, word);
   const answer = parsed.take === 'value' ? { ...parsed, takesSecrets } : parsed;
   const kept =

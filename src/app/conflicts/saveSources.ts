@@ -1,13 +1,13 @@
-/** The versions that a save has replaced unseen. This copy lists them, but they block nothing. */
+/** The versions that a save has replaced unseen. They are listed, but they block no other file. */
 import { isDeepStrictEqual } from 'node:util';
 import { orNull, WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { parseDevice, showDevice } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
-import { findHeldSaves } from '../../tree/commit/staleSavePolicy.js';
+import { findOldBufferSaves, isHeld } from '../../tree/commit/staleSavePolicy.js';
 import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { readHeldSaves } from '../../tree/text/staleSave.js';
+import { readHeldSaves, replacedBasesOfAnyAge } from '../../tree/text/staleSave.js';
 import { listStaleSaves } from '../../tree/text/staleSaveNotes.js';
 import { commitResult } from '../results/committed.js';
 import type { ConflictResult } from '../results/conflict.js';
@@ -41,10 +41,11 @@ export const STALE_SAVES: ConflictSource<SourceConflict & { readonly save: Stale
         hint: say`to see the choices: ${wn('conflicts', [workspacePath(path)])}`,
       });
     }
-    const lost = listed.every(({ save }) => save.kind === 'restored') ? 'undo' : 'restore';
+    const lost = listed.every(({ save }) => save.kind === 'restored') ? 'keep' : 'restore';
+    const isOthers = listed.every(({ save }) => save.savedBy !== undefined);
     const answers = {
-      mine: 'undo',
-      theirs: 'restore',
+      mine: isOthers ? 'restore' : 'keep',
+      theirs: isOthers ? 'keep' : 'restore',
       both: 'restore',
       kept: 'dismiss',
       lost,
@@ -54,11 +55,18 @@ export const STALE_SAVES: ConflictSource<SourceConflict & { readonly save: Stale
 };
 
 async function listedSaves({ own, replica }: Repository): Promise<readonly StaleSaveResult[]> {
-  const committed = listStaleSaves(replica).map(staleSaveResult);
-  if (readHeldSaves(replica.ports.storage).length === 0) return committed;
-  const state = await own.treeState();
-  const { changes } = await own.status(undefined, state);
-  const held = findHeldSaves({ replica, dir: own.dir, state }, undefined, changes);
+  const committed = listStaleSaves(replica).map((save) => staleSaveResult(replica, save));
+  const { storage } = replica.ports;
+  if (readHeldSaves(storage).length + replacedBasesOfAnyAge(storage).size === 0) return committed;
+  const places = {
+    replica,
+    dir: own.dir,
+    state: await own.treeState(),
+    schema: own.schemaInForce(),
+  };
+  // Only a held save can be renamed, and finding its new name takes a scan.
+  const { changes = [] } = readHeldSaves(storage).length > 0 ? await own.status() : {};
+  const held = findOldBufferSaves(places, undefined, { changes }).filter(isHeld);
   return [...held.map(heldSaveResult), ...committed];
 }
 

@@ -18,8 +18,10 @@ import {
   type ConflictRequest,
   type ConflictSource,
   type SourceConflict,
+  type ResolvedResult,
 } from './conflictSource.js';
 import { listOpenConflicts } from '../trouble/openConflicts.js';
+import { joinNotes } from '../../tree/conflicts/joinNotes.js';
 
 export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = {
   async list(request) {
@@ -82,6 +84,17 @@ export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = 
     };
   },
 };
+
+export async function joinSharedNotes(request: ConflictRequest): Promise<ResolvedResult> {
+  const { context, repository, path, flags } = request;
+  const committer = committerOf(context, repository, { ...flags, isAnswer: true });
+  const outcome = await joinNotes(
+    repository.work,
+    { path, matches: matcherOf(request) },
+    committer,
+  );
+  return { ...commitResult(outcome), resolved: outcome.resolved, remaining: outcome.remaining };
+}
 
 /**
  * A change that waits has no rival, so `mine` would drop somebody's lines although the user has written

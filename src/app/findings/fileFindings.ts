@@ -115,10 +115,12 @@ export async function readFilesStatus(
     ...(disputes > 0 && { uncommittedConflicts: disputes }),
     // The folder may have further disputes outside of the scanned paths.
     ...(disputedTogether && under === undefined && { disputedTogether }),
-    ...outsideCommit(repository, status, [
-      ...automaticHoldsAmong({ replica, dir: work.dir, state }, under),
-      ...needStrong,
-    ]),
+    ...outsideCommit(
+      repository,
+      status,
+      [...automaticHoldsAmong({ replica, dir: work.dir, state }, under), ...needStrong],
+      under !== undefined,
+    ),
   };
 }
 

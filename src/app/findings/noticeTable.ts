@@ -24,7 +24,13 @@ import { healedText } from '../results/damage.js';
 import type { Notices } from '../results/notices.js';
 import { markOverridesTold, overriddenText, untoldOverrides } from '../results/overridden.js';
 import { takenOutTexts, untoldTakenOut } from '../results/quarantined.js';
-import { lackedLines, restoreSaveCommand, undoStaleSaveHint } from '../results/staleSave.js';
+import {
+  lackedLines,
+  keepSaveHint,
+  staleSaveResult,
+  whatSaveLacks,
+  type StaleSaveResult,
+} from '../results/staleSave.js';
 import { markConflictsTold, untoldConflicts } from '../trouble/newConflicts.js';
 import { markPurgeNoticesTold, readPurgeNotices } from '../workspace/afterPurge.js';
 import { markHealingTold } from '../workspace/healing.js';
@@ -42,6 +48,9 @@ import type { FindingKind } from './finding.js';
 import { packageAdvice } from './packageAdvice.js';
 import { type HeldPath, isKeptOutByRule } from '../../tree/paths/holds.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
+import { answerCommand } from '../../tree/commit/staleSavePolicy.js';
+import { listStaleSaves } from '../../tree/text/staleSaveNotes.js';
+import type { Replica } from '../../repo/replica.js';
 
 interface NoticeSentence extends Advice {
   readonly subject?: string;
@@ -139,6 +148,30 @@ function unsyncedRecord(): NoticeRecord<readonly string[]> {
   };
 }
 
+/** The history has the drops, so the record only has the ids of those that were told. */
+function droppedLinesRecord(): NoticeRecord<readonly StaleSaveResult[]> {
+  const untoldDrops = (replica: Replica) => {
+    const told = new Set(readUntold(replica, 'dropsTold').map(pathOfItem));
+    const ended = new Set(told);
+    const saves = listStaleSaves(replica, (id) => (ended.delete(id), !told.has(id)));
+    const drops = saves.filter(({ note }) => note.kind === 'dropped');
+    return { drops, ended: [...ended] };
+  };
+  return {
+    async untold({ replica }, mayWrite) {
+      const { drops, ended } = untoldDrops(replica);
+      if (mayWrite) await storeUntold(replica, 'dropsTold', [], ended);
+      return drops.map((save) => staleSaveResult(replica, save));
+    },
+    markTold({ replica }, told) {
+      const paths = new Set(told.map(({ path }) => path));
+      const { drops } = untoldDrops(replica);
+      const ids = drops.flatMap(({ id, path }) => (paths.has(path) ? id : []));
+      return storeUntold(replica, 'dropsTold', ids);
+    },
+  };
+}
+
 /** Reads only the paths, because the hint depends on where the next command runs. */
 function lookalikesRecord(): NoticeRecord<readonly HeldPath[]> {
   const record = oncePerPath<HeldPath>(
@@ -175,22 +208,25 @@ function heldPathSentences(refused: readonly HeldPath[]): readonly NoticeSentenc
 export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<Notices>[Field]> } = {
   late: {
     sentences: each((path) => ({
-      message: `${path} was saved without changes that had arrived meanwhile, so they were put back`,
-      repair: undoStaleSaveHint(path),
+      message: `${path} was saved without changes that had arrived meanwhile, so the lines were restored`,
+      repair: keepSaveHint(path),
     })),
     mark: '',
     isMailed: true,
   },
   staleSaves: {
-    shape: '[{path, kind, added, removed, hint}]',
-    sentences: each(({ path, added, removed, hint }) => ({
-      message: `${path} was saved without changes of another device, and is committed as it is`,
+    shape: '[{path, kind, added, removed, hint, savedBy?}]',
+    sentences: each(({ path, added, removed, hint, savedBy }) => ({
+      message: `${path} ${whatSaveLacks(savedBy)}${savedBy ? '' : ', and is committed as it is'}`,
       details: [
         ...lackedLines(removed, added),
-        ...(hint ? [say`to bring the changes back: ${restoreSaveCommand(path)}`] : []),
+        ...(hint ? [say`to restore the lines: ${hint}`] : []),
+        say`to keep ${savedBy ? 'that' : 'your'} save: ${answerCommand(path, 'keep')}`,
       ],
     })),
+    more: (count) => say`${count} more; to list all: ${wn('conflicts')}`,
     isMailed: true,
+    record: droppedLinesRecord(),
   },
   reverted: {
     shape: '[{path, commit}]',

@@ -13,14 +13,16 @@ export interface PathOutsideCommit extends HeldPath {
 
 /**
  * Returns a field for a command's result, which is absent if the list is empty. `more` are the holds
- * that a scan doesn't find. What the user's own rule keeps out is listed until a commit has named it.
+ * that a scan doesn't find. What the user's own rule keeps out is listed until a commit has named it,
+ * or with `isAsked`, when the user has asked about certain paths.
  */
 export function outsideCommit(
   { replica }: Repository,
   { denied, refused, keptBack = [], lookalikes }: WorkDirStatus,
   more: readonly HeldPath[] = [],
+  isAsked = false,
 ): { readonly leftOut?: readonly PathOutsideCommit[] } {
-  const told = refused.some(isKeptOutByRule) ? readToldHolds(replica) : null;
+  const told = !isAsked && refused.some(isKeptOutByRule) ? readToldHolds(replica) : null;
   const untold = refused.filter((held) => !(isKeptOutByRule(held) && told?.has(held.path)));
   const unnamed = withoutTold(replica, 'temporaryNames', lookalikes).map(explainLookalike);
   const leftOut = [...denied, ...untold, ...keptBack, ...more, ...unnamed];

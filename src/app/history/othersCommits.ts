@@ -24,7 +24,6 @@ import { commitSummary } from '../results/commit.js';
 import { countWithNoun } from '../results/counted.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { listedCommits } from '../results/listedCommits.js';
-import { memberBehind } from '../results/memberNames.js';
 import { commitOfRevision, type Revision } from '../results/revision.js';
 import { strongCommitSummary } from '../results/strongCommit.js';
 import {
@@ -38,6 +37,7 @@ import { messageLine, notice, warnEvenIfQuiet, type Context } from '../workspace
 import type { Repository } from '../workspace/repository.js';
 import { touchedText } from './changes.js';
 import { conflictWarnings } from './conflictWarnings.js';
+import { memberBehind } from '../../repo/rights/api.js';
 
 const SUBJECT_CHARS_MAX = 60;
 const COMMITS_NAMED_MAX = 3;

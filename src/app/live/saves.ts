@@ -40,7 +40,7 @@ import type { LiveProblem, LiveProblemKind } from './problems.js';
 import { keptBackIn } from '../../tree/private/keptBack.js';
 import { RULES_SETTLE_MS } from '../../tree/private/review.js';
 import { readPrivateRecord } from '../../tree/private/record.js';
-import { isOpenFileHold } from '../../tree/scan/openFiles.js';
+import { isOpenFileHold } from '../../tree/commit/openFiles.js';
 import { HALF_SAVED_MS, SaveQueue, type ChangeKind } from './saveQueue.js';
 import { settingOf } from '../../repo/config/api.js';
 import {
@@ -48,9 +48,10 @@ import {
   lastingHolds,
   readHoldRecord,
   type RecordedHold,
-} from '../../tree/scan/holdRecord.js';
-import { withToldHolds } from '../sync/toldHolds.js';
+} from '../../tree/commit/holdRecord.js';
+import { withToldHolds } from '../workspace/toldHolds.js';
 import { markHoldsTold } from '../workspace/untoldFile.js';
+import { notesOfClosedEditors } from '../../tree/commit/staleSavePolicy.js';
 
 /**
  * Full scans find what notifications have missed. Their interval doubles from the shortest to the
@@ -182,7 +183,11 @@ class SaveCommitter {
       .write(async () => {
         checkWorkspaceIsThere(live.repository.location);
         replica.catchUp();
-        const { entries } = await own.treeState();
+        const state = await own.treeState();
+        const { entries } = state;
+        // Taking the lock ends the facts about closed editors, before a fresh editor makes a new lock file.
+        if (notesOfClosedEditors({ replica, dir: own.dir, state }).size > 0)
+          await own.updateFiles();
         const due = queue.takeDue(
           (path) => changeKindAt(own.dir, entries, path),
           (path) => orNull(() => isHalfSaved(own.dir, entries, path)) === true,

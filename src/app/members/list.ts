@@ -7,7 +7,6 @@ import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { shortTime } from '../results/authorship.js';
 import { showTimeOrNull } from '../results/capabilities.js';
-import { memberBehind } from '../results/memberNames.js';
 import {
   commandOfVote,
   memberTermsResult,
@@ -25,6 +24,7 @@ import { CapHolderLookup } from '../rights/holders.js';
 import { rightsBesideRoles, type OtherRight } from '../rights/otherRights.js';
 import { startedRoster } from './names.js';
 import { isKeyRevoked } from './revokedDevices.js';
+import { memberBehind } from '../../repo/rights/api.js';
 
 export interface MemberResult extends MemberTermsResult {
   readonly name: string;

@@ -6,7 +6,7 @@ import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { anchorsByRemote } from '../rights/anchorNames.js';
-import { memberBehind } from '../results/memberNames.js';
+import { memberBehind } from '../../repo/rights/api.js';
 
 export const NAME_CHARS_MAX = 40;
 /** Without spaces and brackets, so that no name reads like the rest of a line in `wn log`. */

@@ -5,7 +5,7 @@ import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
 import { frontierNow } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { memberBehind } from './memberNames.js';
+import { memberBehind } from '../../repo/rights/api.js';
 
 const NAMES_IN_HINT_MAX = 20;
 

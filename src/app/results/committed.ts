@@ -14,7 +14,6 @@ import { messageOf, type CommitHeading } from './commit.js';
 import { countWithNoun } from './counted.js';
 import { mergeNotices, type Notices } from './notices.js';
 import type { WithReplacedDecisions } from './replacedDecision.js';
-import { staleSaveResult } from './staleSave.js';
 import type { NotUndonePart } from '../../tree/history/inverse.js';
 import type { UndoOutcome } from '../../tree/history/undo.js';
 import { fieldName, fieldValueForJson } from './operations.js';
@@ -80,11 +79,8 @@ export function commitResult(
 export function noticesOfCommit(committed: CommitOutcome): Notices {
   const { refused, late, invalid, fromPending } = committed;
   const { unwritten, unsynced } = committed.materialised ?? {};
-  const [staleSaves, claimed] = [
-    committed.staleSaves?.map(staleSaveResult),
-    claimedFilesOf(committed),
-  ];
-  const ofFiles = { refused, late, staleSaves, invalid, unwritten, unsynced, claimed };
+  const claimed = claimedFilesOf(committed);
+  const ofFiles = { refused, late, invalid, unwritten, unsynced, claimed };
   return nonEmpty({ ...ofFiles, fromPending });
 }
 

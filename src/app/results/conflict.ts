@@ -42,6 +42,7 @@ import { say, type UserText } from '../../core/phrase.js';
 import { differsFromItsCommit } from '../../tree/conflicts/chosenContent.js';
 import { isOwned } from '../../repo/fold/api.js';
 import { orNull } from '../../core/errors.js';
+import { canJoin } from '../../tree/conflicts/joinNotes.js';
 
 export interface LosingValue extends Authorship {
   /**
@@ -87,6 +88,8 @@ export interface ConflictResult {
   readonly isUncommitted?: true;
   /** True if this copy has decided it, and only the strong commit of that choice is missing. */
   readonly isDecided?: true;
+  /** True for new texts with one name, which can become one file. */
+  readonly canJoin?: true;
   /** True if only a strong commit can close it. */
   readonly needsStrong?: true;
   /** The next step, if there is nothing to choose. For a number that is taken: how to draw the next one. */
@@ -159,6 +162,7 @@ export function conflictResult(replica: Replica, conflict: Conflict): ConflictRe
     kind,
     ...found,
     ...(reason !== undefined && { reason }),
+    ...(canJoin(replica, conflict) && { canJoin: true }),
     ...(conflict.kind === 'text' && waitingOf(replica, conflict, sideAt)),
     ...(conflict.kind === 'text' && conflict.whole && howToClose(replica, conflict)),
   };

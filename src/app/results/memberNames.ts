@@ -1,24 +1,13 @@
 /** The names of members, beside those that devices give themselves. */
-import { foldedName, type RosterMember } from '../../caps/roster/records.js';
+import { foldedName } from '../../caps/roster/records.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { memberOfDevice, memberOfGuest } from '../../repo/rights/api.js';
+import { memberBehind } from '../../repo/rights/api.js';
 
 /** The recovery key's name. No device can take it. */
 export const RECOVERY_KEY_NAME = 'recovery key';
 
 const DERIVED_NAME_CHARS_MAX = 18;
-
-/**
- * Also finds a removed member, the CI system whose secret a job has used, and the member who has
- * signed in a browser. A device that has only a ticket of `wn invite` belongs to nobody, since that
- * ticket is meant for somebody else.
- */
-export function memberBehind({ authority }: Replica, device: DeviceId): RosterMember | null {
-  const found = memberOfDevice(authority, device);
-  if (found !== null && (found.isEnrolled || found.member.kind === 'ci')) return found.member;
-  return memberOfGuest(authority, device);
-}
 
 /** Undefined if the workspace has no list of members. */
 export function memberNameOf(replica: Replica, device: DeviceId): string | null | undefined {

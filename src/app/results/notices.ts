@@ -19,7 +19,7 @@ import type { HeldPath, UnwrittenPath } from '../../tree/paths/holds.js';
 export interface Notices {
   /** Files that an editor saved over changes that had arrived meanwhile. The commit kept those. */
   readonly late?: readonly string[];
-  /** Such files that were committed as they were saved. */
+  /** Such files that were committed as they were saved, here or without this user's changes. */
   readonly staleSaves?: readonly StaleSaveResult[];
   /** Files that were copied in, and are older than a change of another device that they take back. */
   readonly reverted?: readonly RevertedFile[];

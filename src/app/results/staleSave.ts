@@ -1,8 +1,14 @@
 /** How results show a save that lacked received changes. */
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { OldBufferSave } from '../../tree/text/oldBuffer.js';
-import { isRestorable, type StaleSave } from '../../tree/text/staleSaveNotes.js';
+import {
+  isRestorable,
+  type StaleSave,
+  type StaleSaveNote,
+} from '../../tree/text/staleSaveNotes.js';
+import { answerCommand } from '../../tree/commit/staleSavePolicy.js';
+import type { Replica } from '../../repo/replica.js';
+import { authorText, deviceAndMember } from './authorship.js';
 
 export interface StaleSaveResult {
   readonly path: string;
@@ -14,18 +20,41 @@ export interface StaleSaveResult {
   readonly removed: readonly string[];
   /** The command that brings back what the save dropped. */
   readonly hint?: UserText;
+  /** Present if another device has saved the file, and the dropped lines are this user's. */
+  readonly savedBy?: string;
 }
 
-export function staleSaveResult({ path, note }: StaleSave): StaleSaveResult {
+export function staleSaveResult(replica: Replica, { path, note }: StaleSave): StaleSaveResult {
   const { kind } = note;
   if (kind === 'restored') return { path, kind, added: note.added, removed: note.removed };
-  const hint = restoreSaveCommand(path);
+  const hint = answerCommand(path, 'restore');
   const lines = { added: note.revived ?? [], removed: note.dropped };
-  return { path, kind, ...lines, ...(isRestorable(note) && { hint }) };
+  const savedBy = otherSaverOf(replica, note);
+  return { path, kind, ...lines, ...(isRestorable(note) && { hint }), ...(savedBy && { savedBy }) };
+}
+
+/** Null if this device has made the save. */
+export function otherSaverOf(replica: Replica, note: StaleSaveNote): string | null {
+  const device = note.kind === 'dropped' ? note.marks?.savedBy : undefined;
+  if (device === undefined || device === replica.device) return null;
+  return authorText(deviceAndMember(replica, device));
+}
+
+/** Follows the file's name. */
+export function whatSaveLacks(savedBy: string | null = null): string {
+  return savedBy === null
+    ? 'was saved without changes of another device'
+    : `was saved by ${savedBy} without your changes`;
 }
 
 export function heldSaveResult({ path, dropped, revived }: OldBufferSave): StaleSaveResult {
-  return { path, kind: 'held', added: revived, removed: dropped, hint: restoreSaveCommand(path) };
+  return {
+    path,
+    kind: 'held',
+    added: revived,
+    removed: dropped,
+    hint: answerCommand(path, 'restore'),
+  };
 }
 
 const LINES_SHOWN_MAX = 10;
@@ -43,10 +72,6 @@ export function lackedLines(
   return lines.length > max ? [...lines.slice(0, max), `… and ${lines.length - max} more`] : lines;
 }
 
-export function restoreSaveCommand(path: string): UserText {
-  return wn('conflicts', [workspacePath(path)], { 'stale-save': 'restore' });
-}
-
-export function undoStaleSaveHint(path: string): UserText {
-  return say`to keep the file as you saved it: ${wn('conflicts', [workspacePath(path)], { 'stale-save': 'undo' })}`;
+export function keepSaveHint(path: string): UserText {
+  return say`to keep your save: ${answerCommand(path, 'keep')}`;
 }

@@ -14,12 +14,12 @@ import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { memberBehind } from '../results/memberNames.js';
 import { findAuditedPath, type AuditedPath, type Period } from './auditedPath.js';
 import { firstCommitsOfCaps } from './audit.js';
 import { allCaps, capResult, type CapResult } from './chains.js';
 import { CapHolderLookup } from './holders.js';
 import { sortedPage, type Page, type PageOptions, type SortKey } from '../results/paging.js';
+import { memberBehind } from '../../repo/rights/api.js';
 
 /** One right that covered the path. `right` describes it as it is today. */
 export interface PathWriter {

@@ -3,11 +3,14 @@
  * version before it. An ordinary commit leaves such a file out, but the group takes all files or none.
  */
 import { WnError } from '../../core/errors.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
 import { heldSaveOf, type OldBufferSave } from '../../tree/text/oldBuffer.js';
-import { findOldBufferSaves, LACKS_CHANGES } from '../../tree/commit/staleSavePolicy.js';
+import {
+  findOldBufferSaves,
+  LACKS_CHANGES,
+  saveChoices,
+} from '../../tree/commit/staleSavePolicy.js';
 import { mergeAsEditOf } from '../../tree/conflicts/decideDisputes.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
 import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
@@ -28,7 +31,12 @@ export async function oldBuffersForGroup(
   under: readonly string[] | undefined,
 ): Promise<readonly OldBufferSave[]> {
   const { own, replica } = repository;
-  const places = { replica, dir: own.dir, state: await own.treeState() };
+  const places = {
+    replica,
+    dir: own.dir,
+    state: await own.treeState(),
+    schema: own.schemaInForce(),
+  };
   const saves = new Map<string, OldBufferSave>();
   const changes = await changesWithMoves(own, under, places.state);
   for (const save of await compareSaves(repository, under, changes))
@@ -76,11 +84,9 @@ export async function settleOldBuffers(
   await own.transact(() => holdSaves(replica.ports.storage, unanswered.map(heldSaveOf)));
   const { path, dropped, revived } = first;
   const lines = lackedLines(dropped, revived).map((line) => line.replace(/ {2,}(.*)/, ' "$1"'));
-  const answering = (word: string) =>
-    wn('conflicts', [workspacePath(path)], { 'stale-save': word });
   throw new WnError('stale_save', `${path} ${LACKS_CHANGES}: ${lines.join(', ')}`, {
     safe: 'nothing was committed',
-    hint: say`to put them back: ${answering('restore')}; to keep the file as you saved it: ${answering('undo')}; then: ${sameCommit(options)}`,
+    hint: say`${saveChoices(path)}; then: ${sameCommit(options)}`,
   });
 }
 

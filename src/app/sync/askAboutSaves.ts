@@ -1,7 +1,7 @@
 /** Asks the user at a terminal before a commit of a save that may come from an old buffer. */
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
-import { findOldBufferSaves, putChangesBack } from '../../tree/commit/staleSavePolicy.js';
+import { findOldBufferSaves, putChangesBack, isHeld } from '../../tree/commit/staleSavePolicy.js';
 import { lackedLines } from '../results/staleSave.js';
 import { oldBuffersForGroup } from '../strong/oldBuffers.js';
 import { messageLine, type Context } from '../workspace/context.js';
@@ -17,7 +17,12 @@ export async function askAboutSaves(
   if (!context.interactive) return {};
   const { stderr, prompter } = context;
   const { own, replica } = repository;
-  const places = { replica, dir: own.dir, state: await own.treeState() };
+  const places = {
+    replica,
+    dir: own.dir,
+    state: await own.treeState(),
+    schema: own.schemaInForce(),
+  };
   const staleSaveAnswers = new Map<string, boolean>();
   const saves = isStrong
     ? await oldBuffersForGroup(repository, under)
@@ -27,8 +32,9 @@ export async function askAboutSaves(
     const warning = `${path} lacks changes of another device. Your editor may have shown an old version.`;
     const lines = lackedLines(dropped, revived).map((line) => `  ${escapeTerminal(line)}\n`);
     await stderr.write(messageLine(stderr, warning) + lines.join(''));
-    // A mere Enter must not take back a colleague's change.
-    const question = { text: 'Put those changes back', flag: '--force', isYesUsual: true };
+    // A mere Enter takes back a colleague's change only where a script's commit would do so, too.
+    const text = 'Restore the lines (no keeps your save)';
+    const question = { text, flag: '--force', isYesUsual: isStrong || isHeld(save) };
     const putsBack = await prompter.confirm(context, question);
     const isBack = putsBack && !isStrong && (await putChangesBack(own, save));
     staleSaveAnswers.set(path, putsBack && !isBack);

@@ -19,7 +19,7 @@ import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import { recordLateMessage, undescribedFiles } from './lateMessage.js';
-import { isGiven, withToldHolds } from './toldHolds.js';
+import { isGiven, withToldHolds } from '../workspace/toldHolds.js';
 import { askAboutSaves } from './askAboutSaves.js';
 import type { Context } from '../workspace/context.js';
 import { withPendingHints } from '../strong/openCommits.js';

@@ -38,7 +38,7 @@ import {
   type NodesWithAuthors,
 } from './changedFiles.js';
 import { blockedAmong } from '../trouble/blockedPaths.js';
-import { withToldHolds } from './toldHolds.js';
+import { withToldHolds } from '../workspace/toldHolds.js';
 import { NO_REMOTE } from './chooseRemotes.js';
 import type { SyncExchange } from './syncLoop.js';
 import type {

@@ -14,7 +14,6 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import { forgetReplacedVersions, noteReplacedVersions } from '../../tree/text/staleSave.js';
 import {
   bytesOfOtherChoice,
-  dismissStaleSaveNote,
   isRestorable,
   listStaleSaves,
   removeStaleSaveNotes,
@@ -25,8 +24,10 @@ import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import type { Repository } from '../workspace/repository.js';
 import { keyOf, outdatedQuestionError } from './questions.js';
 import { answerOldBuffer, oldBuffersForGroup } from '../strong/oldBuffers.js';
+import type { Draft } from '../../repo/draft.js';
+import { noteEditorLocks } from '../../tree/text/editorFacts.js';
 
-export const STALE_SAVE_ANSWERS = ['restore', 'undo', 'dismiss'] as const;
+export const STALE_SAVE_ANSWERS = ['restore', 'keep', 'dismiss'] as const;
 export type StaleSaveAnswer = (typeof STALE_SAVE_ANSWERS)[number];
 
 interface AnsweredSaves {
@@ -36,7 +37,7 @@ interface AnsweredSaves {
 
 /**
  * Answers for all listed saves at or below `under`. After `restore`, the files have the received
- * changes. After `undo`, they are as they were saved. `dismiss` changes no file. Throws `not_found`
+ * changes. After `keep`, they are as they were saved. `dismiss` changes no file. Throws `not_found`
  * if there is no such save.
  */
 export async function answerStaleSaves(
@@ -56,15 +57,13 @@ export async function answerStaleSaves(
     });
   }
   const changesFile = ({ kind }: StaleSaveNote): boolean =>
-    answer === (kind === 'restored' ? 'undo' : 'restore');
+    answer === (kind === 'restored' ? 'keep' : 'restore');
   let { committed } = held;
   for (const note of notes.filter(changesFile).toReversed())
     committed = await reverseChoice(repository, note);
-  await dismissSaves(
-    repository,
-    notes.filter((note) => !changesFile(note)),
-  );
-  return { answered: notes.length + held.answered, committed };
+  const others = notes.filter((note) => !changesFile(note));
+  const dismissal = await dismissSaves(repository, others);
+  return { answered: notes.length + held.answered, committed: committed ?? dismissal };
 }
 
 /** Commits the files, except those that only the group can take, or that are part of a pending commit. */
@@ -78,9 +77,13 @@ export async function answerUncommitted(
   const { changes } = await own.status(undefined, state);
   const { needStrong } = await strongChangesAmong(own, changes);
   const isForGroup = new Set(needStrong.map(({ path }) => path));
-  const ordinary = findOldBufferSaves({ replica, dir: own.dir, state }, [under], {
-    changes,
-  }).filter(({ path }) => !isForGroup.has(path));
+  const ordinary = findOldBufferSaves(
+    { replica, dir: own.dir, state, schema: own.schemaInForce() },
+    [under],
+    {
+      changes,
+    },
+  ).filter(({ path }) => !isForGroup.has(path));
   const staleSaveAnswers = new Map(ordinary.map(({ path }) => [path, false]));
   const others = (await oldBuffersForGroup(repository, [under])).filter(
     ({ path }) => !staleSaveAnswers.has(path),
@@ -105,15 +108,28 @@ export async function answerUncommitted(
   return { answered, committed };
 }
 
+/** Returns the commit that ends the listings of the other devices, if one is needed. */
 export async function dismissSaves(
   { own, replica }: Repository,
   notes: readonly StaleSaveNote[],
-): Promise<void> {
-  if (notes.length === 0) return;
+): Promise<CommitOutcome | null> {
+  if (notes.length === 0) return null;
   const keys = new Set(notes.map(keyOf));
   await own.transact(() =>
-    dismissStaleSaveNote(replica.ports.storage, (note) => keys.has(keyOf(note))),
+    removeStaleSaveNotes(replica.ports.storage, (note) => keys.has(keyOf(note))),
   );
+  let committed: CommitOutcome | null = null;
+  // A commit for each file, because a purge must find the file's name in the message.
+  for (const [node, ofFile] of Map.groupBy(notes, (note) => note.node)) {
+    const marks = ofFile.flatMap((note) => (note.kind === 'dropped' && note.marks?.keys) || []);
+    if (marks.length === 0) continue;
+    const answer = (draft: Draft): void => {
+      for (const key of new Set(marks)) draft.mark({ kind: 'answered', key });
+    };
+    const message = FILE_MESSAGES.keptSave(replica.view.pathOf(node) ?? '');
+    committed = await own.change(message, answer, { skipsCheck: true });
+  }
+  return committed;
 }
 
 /** Takes out what a commit put back, or brings back what it dropped. Later edits stay. */
@@ -129,8 +145,8 @@ export async function reverseChoice(
   await commitUnlessBranchSwitched(repository, { ...unasked, under, undeleted: new Set(under) });
   // That commit may have added to what was dropped.
   const isMeant = (each: StaleSaveNote): boolean =>
-    note.kind === 'dropped'
-      ? each.kind === note.kind && each.node === note.node
+    note.kind === 'dropped' && each.kind === 'dropped'
+      ? each.node === note.node && String(each.marks?.keys) === String(note.marks?.keys)
       : keyOf(each) === keyOf(note);
   const replaced = await own.transact(async ({ entries }) => {
     const [entry, over] = [entries.get(path), own.dir.stat(path)];
@@ -160,8 +176,10 @@ export async function reverseChoice(
   });
   // The editor may still lack the changes, and save once more.
   if (note.kind === 'dropped')
-    await own.transact(async () =>
-      replica.flush(null, await noteReplacedVersions(storage, [replaced], clock.wallMs())),
-    );
+    await own.transact(async () => {
+      const nowMs = clock.wallMs();
+      await noteEditorLocks(storage, own.dir, [replaced], nowMs);
+      await replica.flush(null, await noteReplacedVersions(storage, [replaced], nowMs));
+    });
   return committed;
 }

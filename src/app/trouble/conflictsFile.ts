@@ -30,12 +30,13 @@ import {
   type HeldFilesNote,
   type QuestionNote,
 } from './conflictsText.js';
-import { isAboutSave, listQuestions } from './questions.js';
+import { isAboutSave, listQuestions, isShared } from './questions.js';
 import { removeVersionCopies, writeVersionCopies } from '../../tree/conflicts/versionCopies.js';
 import { printText } from '../../core/phrase.js';
 import { answerQuestion } from './answers.js';
-import { lastingHolds, readHoldRecord, type RecordedHold } from '../../tree/scan/holdRecord.js';
+import { lastingHolds, readHoldRecord, type RecordedHold } from '../../tree/commit/holdRecord.js';
 import { isKeptOutByRule } from '../../tree/paths/holds.js';
+import { joinNotes } from '../../tree/conflicts/joinNotes.js';
 
 const NOTES_PATH = 'conflict-notes.json';
 const LOCK_PATH = 'conflict-notes.lock';
@@ -118,7 +119,7 @@ async function update(repository: Repository, seen?: string): Promise<ConflictsF
   // From the end, because an answer moves the lines below it.
   const raced = unpurged.filter(({ isRace }) => isRace).reverse();
   for (const note of [...raced, ...committed, ...asked]) {
-    const isDeleted = text === null && 'subject' in note && isAboutSave(note);
+    const isDeleted = text === null && 'subject' in note && isAboutSave(note) && !isShared(note);
     const answer = isDeleted ? 'keep' : answers.get(note.key);
     if (answer === undefined) continue;
     const refusal = await carryOut(repository, note, answer);
@@ -274,11 +275,13 @@ async function decide(
 ): Promise<void> {
   const { replica, work, own } = repository;
   if ('conflict' in note) {
+    const { path } = note.conflict;
+    const matches = (each: Conflict): boolean => noteOf(replica, each).key === note.key;
+    if (answer === 'join') return void (await joinNotes(work, { path, matches }, own));
     const take = answer === 'both' ? answer : sideOf(note.conflict, answer === 'keep');
     if (note.isRace) return answerRace(repository, note, { take });
-    const matches = (each: Conflict): boolean => noteOf(replica, each).key === note.key;
-    await resolveConflicts(work, { path: note.conflict.path, matches, choice: { take } }, own);
-  } else if (answer !== 'both') {
+    await resolveConflicts(work, { path, matches, choice: { take } }, own);
+  } else if (answer === 'keep' || answer === 'other') {
     await answerQuestion(repository, note.key, answer);
   }
 }

@@ -12,7 +12,7 @@ import { countWithNoun } from '../results/counted.js';
 import { sideOf, type ConflictNote } from './conflictNotes.js';
 import type { OpenQuestion } from './questions.js';
 
-const ANSWERS = ['keep', 'other', 'both'] as const;
+const ANSWERS = ['keep', 'other', 'both', 'join'] as const;
 export type ConflictAnswer = (typeof ANSWERS)[number];
 
 /** Tells the file from one of the user's that has its name. */
@@ -170,8 +170,14 @@ function describe(conflict: ConflictResult): Description {
         ],
         choices: { keep: 'Keep the edit', other: 'Undo the edit' },
       };
-    case 'name':
-      return offer('Keep the files under these names', 'Give the name to the other file');
+    case 'name': {
+      const { choices } = offer(
+        'Keep the files under these names',
+        'Give the name to the other file',
+      );
+      const join = conflict.canJoin && { join: 'Join them into one file, with the lines of both' };
+      return { paragraphs, choices: { ...choices, ...join } };
+    }
     case 'move':
       return offer('Leave it here', `Move it to ${lost.map(valueOf)[0]}`);
     case 'late':

@@ -66,7 +66,7 @@ export async function notifyOfConflicts(
         ? countWithNoun(freshSaves.length, 'file')
         : freshSaves.join(', ');
     texts.push(
-      `You saved ${files} without changes of another device. To see them, open ${CONFLICTS_FILE} in the folder.`,
+      `A save of ${files} lacks changes of another device. To see them, open ${CONFLICTS_FILE} in the folder.`,
     );
   }
   for (const text of texts) await notify(context, repository, text);

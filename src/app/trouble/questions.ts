@@ -16,7 +16,9 @@ import { uncommittedSecret } from '../../tree/scan/secretCheck.js';
 import { statOf, unlessPathFault } from '../../tree/write/onDisk.js';
 import { readChangeHold, type ChangeHold } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
-import { readHoldRecord } from '../../tree/scan/holdRecord.js';
+import { readHoldRecord } from '../../tree/commit/holdRecord.js';
+import { otherSaverOf } from '../results/staleSave.js';
+import type { Replica } from '../../repo/replica.js';
 
 /** `keep` leaves the synced files as they are. `other` syncs what the user did. */
 export type QuestionAnswer = 'keep' | 'other';
@@ -53,14 +55,19 @@ export function listQuestions(repository: Repository): readonly OpenQuestion[] {
     ...files.slice(0, FILES_ASKED_MAX).flatMap((hold) => aboutFile(repository, hold)),
     ...readHeldSaves(replica.ports.storage).flatMap((save) => {
       const path = replica.view.pathOf(save.node);
-      return path === null || save.isPutBack ? [] : aboutSave(path, save);
+      return path === null || save.isPutBack ? [] : aboutSave(replica, path, save);
     }),
-    ...listStaleSaves(replica).map(({ path, note }) => aboutSave(path, note)),
+    ...listStaleSaves(replica).map(({ path, note }) => aboutSave(replica, path, note)),
   ];
 }
 
 export function isAboutSave({ subject }: OpenQuestion): boolean {
   return 'node' in subject;
+}
+
+/** Such a question ends for another device, too, so only an answer may end it. */
+export function isShared({ subject }: OpenQuestion): boolean {
+  return 'marks' in subject;
 }
 
 /** The key by which a tick in the conflicts file names its subject. */
@@ -141,7 +148,11 @@ function aboutSecretEdit(subject: FileHold, secret: string): OpenQuestion {
   };
 }
 
-function aboutSave(title: string, subject: HeldSave | StaleSaveNote): OpenQuestion {
+function aboutSave(
+  replica: Replica,
+  title: string,
+  subject: HeldSave | StaleSaveNote,
+): OpenQuestion {
   const quoting = (text: string, lines: readonly string[]): OpenQuestion['parts'] =>
     lines.length === 0 ? [] : [{ text, quote: lines.join('\n') }];
   const about = { key: keyOf(subject), subject, title };
@@ -154,29 +165,36 @@ function aboutSave(title: string, subject: HeldSave | StaleSaveNote): OpenQuesti
       ...quoting('It would bring this old text back:', subject.revived),
     ];
     const choices = {
-      keep: 'Put those changes back, and sync my own',
-      other: 'I meant it: sync the file as I saved it',
+      keep: 'Restore the lines',
+      other: 'Keep my save',
     };
     return { ...about, parts, choices };
   }
   if (subject.kind === 'dropped') {
+    const savedBy = otherSaverOf(replica, subject);
     const parts = [
-      { text: 'You saved it without changes of another device, and your version stands.' },
+      savedBy === null
+        ? { text: 'You saved it without changes of another device, and your version stands.' }
+        : {
+            text: 'It was saved without your changes, and that version stands. The save is by:',
+            quote: savedBy,
+          },
       ...quoting('This text is gone:', subject.dropped),
       ...quoting('This old text is back:', subject.revived ?? []),
     ];
-    const restore = isRestorable(subject) && { other: 'Bring those changes back' };
-    return { ...about, parts, choices: { ...restore, keep: 'Leave the file as it is now' } };
+    const restore = isRestorable(subject) && { other: 'Restore the lines' };
+    const keep = savedBy === null ? 'Keep my save' : 'Keep that save';
+    return { ...about, parts, choices: { ...restore, keep } };
   }
   return {
     ...about,
     parts: [
       {
-        text: 'Your save lacked changes of another device. Your editor may have shown an old version, so wn applied them again.',
+        text: 'Your save lacked changes of another device. Your editor may have shown an old version, so wn has restored the lines.',
       },
       ...quoting('This text is back:', subject.added),
       ...quoting('This text is gone:', subject.removed),
     ],
-    choices: { other: 'Keep my save, without those changes', keep: 'Leave the file as it is now' },
+    choices: { keep: 'Restore the lines (wn has done that already)', other: 'Keep my save' },
   };
 }

@@ -1,6 +1,6 @@
 /**
  * Remembers the mass change that commits hold back, and why the last automatic commit has failed. So
- * `wn status` can say why, and the conflicts file can ask. `tree/scan/holdRecord.ts` has single paths.
+ * `wn status` can say why, and the conflicts file can ask. `tree/commit/holdRecord.ts` has single paths.
  */
 import { parseJson } from '../../core/encoding/json.js';
 import { toHex, utf8 } from '../../core/bytes.js';

@@ -18,6 +18,7 @@ export type StoredField =
   | 'reverted'
   | 'windowsNames'
   | 'lastingTold'
+  | 'dropsTold'
   | OnceField
   | `${OnceField}Told`;
 /** Each commit finds the cause of these again, but the user hears of a path only once. */

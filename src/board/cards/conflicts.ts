@@ -29,6 +29,7 @@ import type {
   Json,
   ResolveConflictRequest,
 } from './types.js';
+import { joinNotes, canJoin } from '../../tree/conflicts/joinNotes.js';
 
 const LISTED_MAX = 100;
 
@@ -81,7 +82,7 @@ export async function resolveConflict(
   const { replica, work, own } = viewer.repository;
   const { races } = await conflictsFor(viewer);
   const race = races.map((each) => noteOfRace(replica, each)).find((note) => note.key === key);
-  if (race !== undefined) {
+  if (race !== undefined && keep !== 'join') {
     await answerRace(viewer.repository, race, { take: keep });
     return NOTHING_COMMITTED;
   }
@@ -90,6 +91,7 @@ export async function resolveConflict(
     [found, ...(found.kind === 'name' ? found.others : [])].some(({ node }) => showId(node) === id);
   const found = listConflicts(replica).find(matches);
   if (found !== undefined) {
+    if (keep === 'join') return joinNotes(work, { path: found.path, matches }, own);
     // A card calls the text of the file `theirs` unless it is `mine`. It may be neither.
     const isShown = keep === 'theirs' && sideOf(conflictResult(replica, found), true) === 'kept';
     const choice = { take: isShown ? 'kept' : keep } as const;
@@ -148,6 +150,7 @@ export function toCardConflict(replica: Replica, found: Conflict): CardConflict 
       side(isMine ? 'mine' : 'theirs', kept, keptBy),
       side(isMine ? 'theirs' : 'mine', other, otherBy),
     ],
+    ...(canJoin(replica, found) && { canJoin: true }),
   };
 }
 

@@ -47,7 +47,7 @@ export async function trouble(session: BoardSession): Promise<Trouble> {
     ),
     ...questions
       .filter(isAboutSave)
-      .map(({ title }) => `You saved ${title} without changes of another device`),
+      .map(({ title }) => `A save of ${title} lacks changes of another device`),
   ];
   // The board and `wn up` may have the same problem, and a file may have several conflicts.
   const all: readonly TroubleItem[] = [

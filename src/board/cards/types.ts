@@ -326,6 +326,8 @@ export interface CardConflict {
   readonly files?: number;
   /** True for a lost race, where a choice commits nothing. */
   readonly isRace?: true;
+  /** True for new texts with one name, which can become one file. */
+  readonly canJoin?: true;
 }
 
 export interface ConflictList {
@@ -351,7 +353,7 @@ export interface CardConflictSide {
 
 export interface ResolveConflictRequest {
   readonly key: string;
-  readonly keep: CardConflictSide['keep'] | 'both';
+  readonly keep: CardConflictSide['keep'] | 'both' | 'join';
 }
 
 // Work

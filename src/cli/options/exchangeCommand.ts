@@ -78,7 +78,7 @@ export abstract class ExchangeCommand<More = never> extends WnCommand<
   static override readonly flags = exchangeFlags;
   static override readonly reports = true;
   static override readonly unlocksKeyFirst = true;
-  static override readonly result: string = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?, mailbox?, files?: {unwritten: [{path, reason, why}], total, failure}}], applied, conflicts, merged, waiting, incomplete?, note?, folder?: ${ADOPTED_FILES_SHAPE}, combined?, crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?, strong?}], ${noticesShape('exchange', 'refused', 'unwritten')}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}`;
+  static override readonly result: string = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?, mailbox?, files?: {unwritten: [{path, reason, why, repair?}], total, failure}}], applied, conflicts, merged, waiting, incomplete?, note?, folder?: ${ADOPTED_FILES_SHAPE}, combined?, crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?, strong?}], ${noticesShape('exchange', 'refused', 'unwritten')}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}`;
 
   protected abstract readonly mode: Exclude<SyncMode, 'follow'>;
 

@@ -70,7 +70,8 @@ export function renderConflictList(
   }
   if (items.length > 0) renderNextPageHint({ items, total, next }, out);
   if (typedOver.length > 0) renderTypedOver(typedOver, out);
-  else if (items.length === 0) out.line(style.isPlain ? 'No conflicts.' : 'no conflicts');
+  else if (items.length + staleSaves.length === 0)
+    out.line(style.isPlain ? 'No conflicts.' : 'no conflicts');
   renderStaleSaveList(staleSaves, out);
 }
 
@@ -90,6 +91,7 @@ function renderValues(item: ConflictResult, out: TextOutput): void {
     }
   }
   if (item.hint !== undefined) out.line`  ${item.hint}`;
+  if (item.canJoin) renderChoice('to join them into one file', path, { resolve: 'join' }, out);
   if (kind === 'edit') {
     renderChoice('to get the file back', path, { resolve: 'theirs' }, out);
   }

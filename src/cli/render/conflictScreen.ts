@@ -82,6 +82,7 @@ export function renderConflictChoices(
   out.nextStep(`  ${other}`, command(taking));
   if ((kind === 'body' && !conflict.isUncommitted) || (place !== undefined && !isDataFile(path)))
     out.nextStep('  To keep both', command('both'));
+  if (conflict.canJoin) out.nextStep('  To join them into one file', command('join'));
 }
 
 /** The words that choose the version in the file, and the other one. */

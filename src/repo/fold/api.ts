@@ -6,6 +6,7 @@ export { isUnknown, lacksField, NO_FIELDS, type FieldSummary } from './fieldSumm
 export { Fold } from './fold.js';
 export { newestEditStamp, newestHiddenEditStamp, newestUnseenEditStamp } from './hiddenText.js';
 export type { LateWork } from './lateWork.js';
+export type { OpenDrop } from './openDrops.js';
 export {
   encodeSeenCommits,
   isUnseenByStrongDelete,

@@ -44,7 +44,7 @@ import {
   type NodeRecord,
 } from './node.js';
 import { firstOpsOf, newFileOf, type FieldOp, type FirstOps } from './newFiles.js';
-import type { NodeOp } from './nodeOps.js';
+import type { StoredOp } from './nodeOps.js';
 import { isLargeCommit, isUserEdit, nodeAffectedByOp, OpGroupCache } from './ops.js';
 import { isUnseenByStrongDelete } from './marks.js';
 import { strongIndexSeenAt } from './seen.js';
@@ -63,15 +63,12 @@ import { FrameSearch } from './storedTexts.js';
 import { indexIdOfMove } from './tagIndex.js';
 import { OverruledChangeDetector } from './unseen.js';
 import { WholeTextVersions } from './wholeTexts.js';
+import { OpenDropIndex } from './openDrops.js';
 
 /** A decoded record takes some kilobytes, and decoding it again takes some microseconds. */
 const NODES_CACHED_MIN = 512;
 const PART_NODES_KEPT_MAX = 16;
 const UNSAVED_MAX = { nodes: 512, bytes: 512 * 1024, partBytes: 4 * 1024 * 1024 } as const;
-
-export interface StoredOp extends NodeOp {
-  readonly live: boolean;
-}
 
 export class Fold {
   readonly documents: TextDocumentStore;
@@ -81,6 +78,7 @@ export class Fold {
   readonly deletes: DeleteResolver;
   readonly claims: ClaimHistory;
   readonly lateWork: LateWorkIndex;
+  readonly openDrops: OpenDropIndex;
   /**
    * Deletes of folders that a move or a revive may have undone. `recheckDeletes` updates the
    * worknodes that were deleted with these folders.
@@ -120,6 +118,7 @@ export class Fold {
     this.deletes = new DeleteResolver(tables, history, this.groups, (node) => this.node(node));
     this.claims = new ClaimHistory(tables);
     this.lateWork = new LateWorkIndex(tables, history, this.groups, this.claims);
+    this.openDrops = new OpenDropIndex(tables, history, this.groups);
     this.summaries = new FieldSummaryWriter(tables, this.documents);
     this.touches = new NodeOpIndexWriter(tables);
     this.folders = new FolderMoveStore(tables, history, (node) => this.node(node).created);
@@ -173,6 +172,7 @@ export class Fold {
     this.referredBytes += frame?.foundBytes ?? 0;
     this.recheckDeletes();
     this.lateWork.noteCommit(commit);
+    this.openDrops.noteCommit(commit);
     // The next part of a large change is about other files, so these needn't stay decoded.
     if (commit.header.kind === 'part' && this.changed.size > PART_NODES_KEPT_MAX) this.save();
   }

@@ -20,6 +20,10 @@ export interface NodeOp extends OpLocation {
   readonly op: Op;
 }
 
+export interface StoredOp extends NodeOp {
+  readonly live: boolean;
+}
+
 interface Source {
   readonly tables: Tables;
   readonly history: History;

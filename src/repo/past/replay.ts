@@ -5,7 +5,6 @@
 import { pushTo } from '../../core/collections.js';
 import { stampedOps } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { StoredOp } from '../fold/fold.js';
 import { copyNodeWith, type NodeRecord } from '../fold/node.js';
 import { nodeAffectedByOp } from '../fold/ops.js';
 import { commitsNewestFirst, includesAll, type Frontier } from '../history/frontier.js';
@@ -13,6 +12,7 @@ import type { ReplicaState } from '../replicaState.js';
 import type { View } from '../view.js';
 import { historyAt, stateOf, strongIndexAt, type FoldedState, type Moment } from './past.js';
 import { PastFold } from './pastFold.js';
+import type { StoredOp } from '../fold/nodeOps.js';
 
 export interface ReplayedState {
   /** Valid until the next call of `goTo`. */

@@ -13,6 +13,6 @@ export {
   isGuestTicket,
   memberOfChain,
   memberOfDevice,
-  memberOfGuest,
+  memberBehind,
 } from './memberOf.js';
 export { Revocations, type RevokeOp } from './revocations.js';

@@ -51,9 +51,23 @@ export function guestTicketOf(authority: Authority, device: DeviceId): Cap | nul
 }
 
 /** The member whose device has signed in this browser, or made this agent. Null for any other device. */
-export function memberOfGuest(authority: Authority, device: DeviceId): RosterMember | null {
+function memberOfGuest(authority: Authority, device: DeviceId): RosterMember | null {
   const { roster } = authority;
   const ticket = roster.isStarted ? guestTicketOf(authority, device) : null;
   const maker = ticket && roster.key(ticket.iss);
   return maker && roster.member(maker.member);
+}
+
+/**
+ * Also finds a removed member, the CI system whose secret a job has used, and the member who has
+ * signed in a browser. A device that has only a ticket of `wn invite` belongs to nobody, since that
+ * ticket is meant for somebody else.
+ */
+export function memberBehind(
+  { authority }: { readonly authority: Authority },
+  device: DeviceId,
+): RosterMember | null {
+  const found = memberOfDevice(authority, device);
+  if (found !== null && (found.isEnrolled || found.member.kind === 'ci')) return found.member;
+  return memberOfGuest(authority, device);
 }

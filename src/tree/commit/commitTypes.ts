@@ -8,7 +8,6 @@ import type { ScanResult } from '../scan/scan.js';
 import type { ChangeSelection } from '../scan/selection.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { FileWithInvalidFields } from '../text/invalid.js';
-import type { StaleSave } from '../text/staleSaveNotes.js';
 import type { MaterialiseResult } from '../write/materialise.js';
 import type { BoundFile } from './boundFiles.js';
 import type { ClaimedFile } from './claimedFiles.js';
@@ -101,8 +100,6 @@ export interface CommitOutcome {
    * Files saved by an editor that hadn't loaded incoming changes. They have those changes again.
    */
   readonly late?: readonly string[];
-  /** Files that were committed as they were saved, although they lack incoming changes. */
-  readonly staleSaves?: readonly StaleSave[];
   readonly reverted?: readonly RevertedFile[];
   /** Committed files whose fields can't be read or aren't allowed. */
   readonly invalid?: readonly FileWithInvalidFields[];

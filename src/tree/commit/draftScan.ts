@@ -16,7 +16,7 @@ import { findRevertedPaths } from './revertedFiles.js';
 import { isLiteral, storeHeldSaves } from './staleSavePolicy.js';
 import type { WorkCopy, WorkCopyOptions } from './workCopy.js';
 import { findMeantChanges, holdChanges, isByUser } from './holdSteps.js';
-import { HoldsOfRun } from '../scan/holdRecord.js';
+import { HoldsOfRun } from './holdRecord.js';
 
 /** Needs the writer lock. Commits nothing, so a failure in any step leaves the history as it was. */
 export async function draftChangesOnDisk(
@@ -74,5 +74,5 @@ export async function draftChangesOnDisk(
     shared: secrets.shared,
   });
   const reverted = options.restored ? [] : findRevertedPaths(places, taken, recorded);
-  return { ...recorded, refused, heldBack, reverted, pending };
+  return { ...recorded, refused, heldBack, reverted, pending, listed: saves.listed };
 }

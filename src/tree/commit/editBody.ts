@@ -19,6 +19,7 @@ import { renderDocumentAtPath, textAt, strongTextAt } from '../text/renderFile.j
 import { markedAsDeclared } from '../text/textOps.js';
 import type { ChangeCommitter, WorkCopyWithoutCommit } from './edit.js';
 import { replaceTextOps } from './setFields.js';
+import type { OpSink } from '../../repo/draft.js';
 
 const EDIT_STRONGLY = safeAndNext(
   'nothing was changed',
@@ -36,27 +37,33 @@ export interface BodyEdit {
 
 export function editBody<Done>(
   work: WorkCopyWithoutCommit,
-  { entry: { node, path }, base, body, message, isWholeFile = false }: BodyEdit,
+  edit: BodyEdit,
   by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
-  return by.change(message, (draft) => {
-    const { replica } = work;
-    const docText = textAt(replica, node, base.heads);
-    const projection = renderDocumentAtPath(docText, path, base.fields);
-    const { text } = projection;
-    const front = isWholeFile ? '' : text.slice(0, text.length - bodyText(path, text).length);
-    const read = parseSavedFile(path, projection, front + body, work.schema());
-    checkFieldEdits(path, read.fields, {
-      states: replica.view.record(node).fields,
-      seen: base.fields,
-    });
-    // Nothing merges into a strong commit's text, and the group's decision is final.
-    if (draft.whole) checkRulesText(path, read.docText);
-    const retyped = replaceTextOps(work, draft, node, read.docText, base.heads);
-    const changed = fieldOps(replica, node, base.fields, read.fields);
-    const ops = [...markedAsDeclared(work.schemaInForce(), path, retyped), ...changed];
-    addOpsUnlessOwned(draft, replica, ops, EDIT_STRONGLY);
+  return by.change(edit.message, (draft) => addBodyEdit(work, draft, edit));
+}
+
+export function addBodyEdit(
+  work: WorkCopyWithoutCommit,
+  draft: OpSink,
+  { entry: { node, path }, base, body, isWholeFile = false }: Omit<BodyEdit, 'message'>,
+): void {
+  const { replica } = work;
+  const docText = textAt(replica, node, base.heads);
+  const projection = renderDocumentAtPath(docText, path, base.fields);
+  const { text } = projection;
+  const front = isWholeFile ? '' : text.slice(0, text.length - bodyText(path, text).length);
+  const read = parseSavedFile(path, projection, front + body, work.schema());
+  checkFieldEdits(path, read.fields, {
+    states: replica.view.record(node).fields,
+    seen: base.fields,
   });
+  // Nothing merges into a strong commit's text, and the group's decision is final.
+  if (draft.whole) checkRulesText(path, read.docText);
+  const retyped = replaceTextOps(work, draft, node, read.docText, base.heads);
+  const changed = fieldOps(replica, node, base.fields, read.fields);
+  const ops = [...markedAsDeclared(work.schemaInForce(), path, retyped), ...changed];
+  addOpsUnlessOwned(draft, replica, ops, EDIT_STRONGLY);
 }
 
 /** Unpacks a base version that a client sent. Throws `invalid` if this copy doesn't have it. */

@@ -21,7 +21,7 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import type { ScanMemory } from '../scan/scanMemory.js';
 import { unsyncedTest, withoutUnsynced } from '../scan/unsynced.js';
 import { withoutOmitted } from '../scan/omitted.js';
-import { withoutOpenFiles } from '../scan/openFiles.js';
+import { withoutOpenFiles } from './openFiles.js';
 import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/api.js';
@@ -31,7 +31,7 @@ import type { RestoredFiles } from './revival.js';
 import type { SaveKind } from './saveRecord.js';
 import { ScanSecrets } from '../scan/scanSecrets.js';
 import { HOLDS } from '../paths/holds.js';
-import type { HoldsOfRun } from '../scan/holdRecord.js';
+import type { HoldsOfRun } from './holdRecord.js';
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'commitsEachSave'>;
 

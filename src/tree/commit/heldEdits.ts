@@ -8,15 +8,10 @@ import { say } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { heldPath, HOLDS, type HeldPath } from '../paths/holds.js';
 import { baseName, matchesPathFilter, parentPath } from '../paths/names.js';
-import {
-  isSilentAt,
-  lastingHolds,
-  type HoldsOfRun,
-  type RecordedHold,
-} from '../scan/holdRecord.js';
+import { isSilentAt, lastingHolds, type HoldsOfRun, type RecordedHold } from './holdRecord.js';
 import { isSameFile, outermostMovedFolder, withoutChanges } from '../scan/leftOut.js';
 import type { DetectedMoves, Findings } from '../scan/moves.js';
-import { isOpenFileHold, stillOpen } from '../scan/openFiles.js';
+import { isOpenFileHold, stillOpen } from './openFiles.js';
 import { uncommittedChangesOf, type UncommittedChange } from '../scan/uncommitted.js';
 import { isProgramFile } from '../text/programContent.js';
 import type { TrackedFolder } from '../write/plan.js';

@@ -1,12 +1,12 @@
 /**
- * Decides what a commit does with a save that looks like an old buffer. The evidence is a guess: a
- * setting that was switched back with `sed` looks the same. So the file is held until the user answers.
- * Only an automatic commit of a note decides by itself, since `wn up` would otherwise stop all day.
+ * Decides what a commit does with a save that looks like an old buffer. A deliberate deletion gives the
+ * same bytes, so `wn` adds text to a saved note only if it knows that an editor had the old version.
+ * Other notes are committed as they were saved. Code, settings and tables wait for an answer.
  */
 import { orNull, unlessDamaged } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { decodeText, encodeText } from '../../core/text/textForm.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { matchesPathFilter } from '../paths/names.js';
@@ -17,8 +17,7 @@ import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { BaseVersion } from '../snapshot/entry.js';
 import { textOfBase, textOfEntry } from '../text/editedBase.js';
 import { readForDecoding, textOnDisk } from '../text/fileBytes.js';
-import { findOldBuffer, heldSaveOf, type OldBufferSave } from '../text/oldBuffer.js';
-import { isNoteForPeople } from '../text/programContent.js';
+import { findOldBuffer, heldSaveOf, type OldBufferSave, type Doubt } from '../text/oldBuffer.js';
 import {
   holdSaves,
   readHeldSaves,
@@ -30,6 +29,8 @@ import { changesNeedingStrong } from './boundFiles.js';
 import type { WorkCopy } from './workCopy.js';
 import { heldPath, type HeldPath } from '../paths/holds.js';
 import type { HoldOptions } from './holdSteps.js';
+import { hasEditorLock, readEditorFacts } from '../text/editorFacts.js';
+import { compareWithDisk } from '../write/onDisk.js';
 
 export const LACKS_CHANGES =
   'lacks changes of another device, so your editor may have shown an old version';
@@ -41,17 +42,32 @@ export interface SaveVerdicts {
   readonly held: readonly OldBufferSave[];
   /** The files that count as edits of these older versions, so that what they lack comes back. */
   readonly opened: ReadonlyMap<NodeId, BaseVersion>;
+  /** The saves that stand, and whose dropped lines are to be listed. */
+  readonly listed: readonly OldBufferSave[];
 }
+
+type Places = TrackedFolder & Pick<WritePlanInput, 'schema'>;
+
+/** What a commit does without an answer. */
+const REMEDIES: Readonly<
+  Record<Doubt, Record<'automatic' | 'other', 'hold' | 'restore' | 'list'>>
+> = {
+  suspected: { automatic: 'list', other: 'list' },
+  known: { automatic: 'restore', other: 'hold' },
+  touching: { automatic: 'hold', other: 'hold' },
+  template: { automatic: 'list', other: 'hold' },
+  program: { automatic: 'hold', other: 'hold' },
+};
 
 /** Stores nothing. */
 export async function judgeSaves(
   work: WorkCopy,
-  input: TrackedFolder & Pick<WritePlanInput, 'schema'>,
+  input: Places,
   findings: Findings,
   options: HoldOptions,
 ): Promise<SaveVerdicts> {
   const { save: kind, staleSaveAnswers } = options;
-  const { replica, dir, state, schema } = input;
+  const { replica, dir, state } = input;
   const { storage } = replica.ports;
   const { found, moves } = findings;
   const opened = new Map<NodeId, BaseVersion>();
@@ -61,14 +77,15 @@ export async function judgeSaves(
     reason === 'secret' ? { path, type: 'file', bytes: undefined } : [],
   );
   const edited = [...found.modified, ...withSecret];
-  if (isLiteral(options) || edited.length + earlier.length === 0) return { held: [], opened };
+  if (isLiteral(options) || edited.length + earlier.length === 0)
+    return { held: [], opened, listed: [] };
   const replaced = readReplacedVersions(
     storage,
     replica.ports.clock.wallMs(),
     work.commitsEachSave,
   );
   const raced = await nodesWithRaceNotes(storage);
-  const stale: OldBufferSave[] = [];
+  const [stale, listed]: [OldBufferSave[], OldBufferSave[]] = [[], []];
   const renamed = found.added.filter(({ path }) => earlier.length > 0 && moves.moved.has(path));
   for (const { path, type, bytes } of [...edited, ...renamed]) {
     const entry = moves.moved.get(path) ?? state.entries.get(path);
@@ -82,16 +99,15 @@ export async function judgeSaves(
       findOldBuffer(input, { ...entry, path }, replaced, false, saved.text),
     );
     if (save == null) continue;
-    const decidesItself =
-      kind === 'automatic' && !schema.mergesByLines(path) && isNoteForPeople(path, saved.text);
-    const putsBack = staleSaveAnswers?.get(path) ?? (decidesItself ? !save.addsMuch : undefined);
-    if (putsBack === true) opened.set(entry.node, save.base);
-    else if (putsBack === undefined) stale.push(save);
+    const answer = staleSaveAnswers?.get(path);
+    const remedy = REMEDIES[save.doubt ?? 'program'][kind === 'automatic' ? kind : 'other'];
+    if (answer ?? remedy === 'restore') opened.set(entry.node, save.base);
+    else if (answer === undefined) (remedy === 'list' ? listed : stale).push(save);
   }
   // The hint for a strong file leads to the same question.
   const changes = stale.map(({ path }) => ({ path, change: 'modified' as const }));
   const strong = new Set(changesNeedingStrong(work, state, changes).map(({ path }) => path));
-  return { held: stale.filter(({ path }) => !strong.has(path)), opened };
+  return { held: stale.filter(({ path }) => !strong.has(path)), opened, listed };
 }
 
 /** A strong commit has asked about its saves before, since it can't leave a file out. */
@@ -118,12 +134,21 @@ export async function storeHeldSaves(
     if (isPutBack) return true;
     if (!matchesPathFilter(entry.path, under) || orNull(() => dir.stat(entry.path)) === null)
       return true;
-    return unlessDamaged(() => findOldBuffer(input, entry, replaced, false)) != null;
+    return isHeld(unlessDamaged(() => findOldBuffer(input, entry, replaced, false)));
   });
 }
 
-/** Writes what a save lacks into its file. False if the user has changed the same place. */
+/** Whether a script's commit leaves the file out. */
+export function isHeld(save: OldBufferSave | null): boolean {
+  return save !== null && REMEDIES[save.doubt ?? 'program'].other === 'hold';
+}
+
+/**
+ * Writes what the save of a program's file lacks into that file, so that no commit has the file without
+ * it. False if the commit must put the changes back: in a note, or if the user has changed the same place.
+ */
 export function putChangesBack(work: WorkCopy, save: OldBufferSave): Promise<boolean> {
+  if (save.doubt !== 'program') return Promise.resolve(false);
   const { replica, dir } = work;
   const { node, path } = save;
   return work.transact(async (state) => {
@@ -145,21 +170,31 @@ export function watchForSameSaves(work: WorkCopy, saves: readonly OldBufferSave[
   return work.transact((state) => {
     const watched = saves.flatMap((save) => {
       const over = state.entryOf(save.node)?.hash ?? save.over;
-      return over === save.over ? [] : { ...heldSaveOf(save), over, isPutBack: true as const };
+      return over === save.over || save.doubt !== 'program'
+        ? []
+        : { ...heldSaveOf(save), over, isPutBack: true as const };
     });
     return holdSaves(work.replica.ports.storage, watched);
   });
 }
 
+export function answerCommand(path: string, answer: 'restore' | 'keep'): UserText {
+  return wn('conflicts', [workspacePath(path)], { 'stale-save': answer });
+}
+
+/** Every screen, hint and box has these two words for the answers. */
+export function saveChoices(path: string): UserText {
+  return say`to restore the lines: ${answerCommand(path, 'restore')}; to keep your save: ${answerCommand(path, 'keep')}`;
+}
+
 export function leftOutAsStale({ path }: Pick<OldBufferSave, 'path'>): HeldPath {
-  const file = [workspacePath(path)] as const;
-  const repair = say`to see them: ${wn('conflicts', file)}; to put them back: ${wn('conflicts', file, { 'stale-save': 'restore' })}; if you mean it: ${wn('commit', file, { force: true })}`;
+  const repair = say`to see them: ${wn('conflicts', [workspacePath(path)])}; ${saveChoices(path)}`;
   return heldPath('stale_save', path, { message: LACKS_CHANGES, repair });
 }
 
 /** The uncommitted saves at or below `under` that look like old buffers. Takes no lock. */
 export function findOldBufferSaves(
-  places: TrackedFolder,
+  places: Places,
   under?: readonly string[],
   { isStrong = false, changes = [] }: { isStrong?: boolean; changes?: Changes } = {},
 ): OldBufferSave[] {
@@ -169,18 +204,8 @@ export function findOldBufferSaves(
   return oldBuffersAmong(places, [...nodes], under, isStrong, changes);
 }
 
-/** Those of them that a commit has held. */
-export function findHeldSaves(
-  places: TrackedFolder,
-  under: readonly string[] | undefined,
-  changes: Changes,
-): OldBufferSave[] {
-  const nodes = readHeldSaves(places.replica.ports.storage).map(({ node }) => node);
-  return oldBuffersAmong(places, nodes, under, false, changes);
-}
-
 function oldBuffersAmong(
-  places: TrackedFolder,
+  places: Places,
   nodes: readonly NodeId[],
   under: readonly string[] | undefined,
   isStrong: boolean,
@@ -197,4 +222,16 @@ function oldBuffersAmong(
     if (!entry || ![entry, known!].some(({ path }) => matchesPathFilter(path, under))) return [];
     return unlessDamaged(() => findOldBuffer(places, entry, replaced, isStrong)) ?? [];
   });
+}
+
+/** The notes that are gone, or whose editor has closed without a save. Their facts must end. */
+export function notesOfClosedEditors({ replica, dir, state }: TrackedFolder): ReadonlySet<NodeId> {
+  const closed = [...readEditorFacts(replica.ports.storage)].flatMap(([node, { by }]) => {
+    const entry = state.entryOf(node);
+    if (entry === undefined) return node;
+    // The lock comes first, because an editor removes it after its last save.
+    if (by !== 'lock' || hasEditorLock(dir, entry.path)) return [];
+    return orNull(() => compareWithDisk(dir, entry).is) === 'same' ? node : [];
+  });
+  return new Set(closed);
 }

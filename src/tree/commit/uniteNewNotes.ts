@@ -77,7 +77,7 @@ function arrivedNamesakes({ replica, state }: WritePlanInput, node: NodeId): Not
 }
 
 /** A text file that nobody has moved, and about which the group has decided nothing. */
-function isNewText({ view }: Replica, node: NodeId): boolean {
+export function isNewText({ view }: Replica, node: NodeId): boolean {
   const { created, moves, strong } = view.record(node);
   if (created?.type !== 'file' || moves.length > 0 || strong !== null) return false;
   return view.attribute(node, ATTRIBUTE.format) !== 'whole';

@@ -65,7 +65,7 @@ import { noteStrongSentFiles } from '../text/strongSentFiles.js';
 import { reconcileExistingFiles } from './adoptFiles.js';
 import { rulesCheckFor } from './brokenRules.js';
 import type { TreeState } from '../snapshot/state.js';
-import { noteStaleSaves } from '../text/staleSaveNotes.js';
+import { noteStaleSaves, markDrops } from '../text/staleSaveNotes.js';
 import { mixingTest } from './replacement.js';
 import { readStatus, type StatusOptions } from './readStatus.js';
 import { followMovedCommits } from './movedBases.js';
@@ -73,6 +73,8 @@ import { failureOfUpdate, type UpdateFailure } from '../follow/writtenMove.js';
 import { fillWithoutSecrets } from './draftSecrets.js';
 import { secretCheckOf, type SecretCheck } from '../scan/secretCheck.js';
 import type { HeldPath, UnwrittenPath } from '../paths/holds.js';
+import { forgetEditorFacts, noteSavedByEditor } from '../text/editorFacts.js';
+import { notesOfClosedEditors } from './staleSavePolicy.js';
 
 export type { CommitOptions, CommitOutcome, ScanGuard, StrongCommitInfo } from './commitTypes.js';
 
@@ -205,6 +207,7 @@ export class WorkCopy {
     await checkAfterNewIndex({ replica: this.shown, dir: this.dir, state });
     const places = { replica: this.replica, dir: this.dir, state };
     await importLostCommits(places);
+    await forgetEditorFacts(this.replica.ports.storage, notesOfClosedEditors(places));
     const hasPending = await endUnchangedCommits(places);
     await noteUnrecordedModes(this.materialiseInput(state));
     if (this.followed.name === null)
@@ -348,9 +351,9 @@ export class WorkCopy {
       // Whoever saved these files no longer has the versions before.
       await forgetReplacedVersions(replica.ports.storage, texts);
       const materialised = await this.materialise(state);
-      // Only now, because writing the restored file has noted the saved version as replaced.
+      // Writing the restored files has replaced the saved versions, which the editors still show.
       const restored = late.flatMap((path) => state.entries.get(path)?.node ?? []);
-      await forgetReplacedVersions(replica.ports.storage, new Set(restored));
+      await noteSavedByEditor(replica.ports.storage, restored);
       const ended = last && !options.movesOnly ? pending : [];
       const fromPending = await endCommittedParts({ replica, dir: this.dir, state }, ended);
       return { commit: last, ...outcome, remade, materialised, fromPending, ...notices() };
@@ -364,18 +367,18 @@ export class WorkCopy {
   private async commitScan(state: TreeState, draft: Draft, options: CommitOptions) {
     const revived = reviveInDraft(draft, state, options.restored?.deleted ?? []);
     const recorded = await this.record(state, draft, options);
-    const { refused, late, heldBack, texts, pending } = recorded;
+    const { refused, late, heldBack, texts, pending, listed } = recorded;
     for (const each of refused) options.onRefused?.(each);
     const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
+    markDrops({ replica: this.replica, dir: this.dir, state }, draft, recorded.put, listed);
     const { last, ops, changes } = await this.commitRecorded(state, draft, recorded);
-    const saves = {
-      put: changes.put,
-      late,
-      isJustSaved: this.commitsEachSave,
-      isAutomatic: options.save === 'automatic',
-      answers: options.staleSaveAnswers,
-    };
-    const staleSaves = last ? await noteStaleSaves(this.replica, state, last.id, saves) : [];
+    const unasked = late.filter((path) => options.staleSaveAnswers?.has(path) !== true);
+    if (last)
+      await noteStaleSaves(this.replica, state, last.id, {
+        put: changes.put,
+        late: unasked,
+        listed,
+      });
     // Records new stat signatures even without a commit, so that the next scan can skip those files.
     const isChanged = last !== null || changes.put.length + changes.removed.length > 0;
     const before = revived.length > 0 ? [{ put: revived, removed: [] }] : [];
@@ -385,7 +388,7 @@ export class WorkCopy {
     const reverted = last
       ? recorded.reverted.map((path) => ({ path, commit: showId(last.id) }))
       : [];
-    const reported = { ops, refused, heldBack, late, staleSaves, reverted };
+    const reported = { ops, refused, heldBack, late, reverted };
     return { ...reported, last, marked, records, texts, pending };
   }
 

@@ -1,7 +1,6 @@
 /** Finds the writes that compete in a conflict, and the commits behind them. */
 import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { TextOpId } from '../../crdt/text/op.js';
 import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { authorsStamp, stampsOfWrite } from './chooseSide.js';
@@ -57,26 +56,4 @@ export function commitsOfConflict(replica: Replica, conflict: Conflict): Conflic
   const commitsOf = (stamps: readonly Stamp[]): CommitRef[] =>
     [...new Set(stamps)].flatMap((at) => commitOfStamp(replica.history, at) ?? []);
   return { shown: commitsOf(shown), hidden: commitsOf(hidden) };
-}
-
-/**
- * The edits that the version `heads` of a text is made of, and the version `others` isn't. The past
- * of a commit can't tell, because its author may have edited an older version than the copy had.
- */
-export function editsOnlyIn(
-  { view, fold }: Replica,
-  node: NodeId,
-  heads: readonly TextOpId[],
-  others: readonly TextOpId[],
-): readonly CommitRef[] {
-  const { document } = view.record(node);
-  const nameOf = ({ log, seq, index }: TextOpId): string => `${log}/${seq}/${index}`;
-  const [inHeads, inOthers] = [new Set(heads.map(nameOf)), new Set(others.map(nameOf))];
-  const edits: CommitRef[] = [];
-  for (const op of document === null ? [] : [...fold.documents.ops(node, document)].reverse()) {
-    const version = [inOthers, inHeads].find((ops) => ops.has(nameOf(op)));
-    for (const base of op.base) version?.add(nameOf(base));
-    if (version === inHeads && op.live) edits.push({ log: op.log, seq: op.seq });
-  }
-  return edits;
 }

@@ -303,16 +303,18 @@ export function conflictsForChoice<Listed extends Pick<Conflict, 'kind'>>(
   return fitting.length > 0 ? fitting : conflicts;
 }
 
+export function nothingToResolveError(path: string): WnError {
+  return new WnError('not_found', `nothing to resolve at ${path}`, {
+    hint: say`see: ${wn('conflicts')}`,
+  });
+}
+
 function checkMatches(
   path: string,
   { take }: ResolveRequest['choice'],
   conflicts: readonly Conflict[],
 ): void {
-  if (conflicts.length === 0) {
-    throw new WnError('not_found', `nothing to resolve at ${path}`, {
-      hint: say`see: ${wn('conflicts')}`,
-    });
-  }
+  if (conflicts.length === 0) throw nothingToResolveError(path);
   if (take === 'value' && conflicts.length > 1) {
     throw new WnError(
       'usage',

@@ -13,7 +13,6 @@ import { defaultOf, holdsConflicts, settingOf } from '../../repo/config/api.js';
 import { liveOpLocationsOnNode, liveOpsExceptText, type NodeOp } from '../../repo/fold/api.js';
 import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { editsOnlyIn } from '../conflicts/conflictSides.js';
 import { baseName, isBelowAnyFolder, parentPath } from '../paths/names.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -26,6 +25,7 @@ import { awaitedMerges } from './awaitedMerges.js';
 import { nodesOfChange, nodesToHold, openDisputes, type DeliveredFiles } from './disputes.js';
 import { writeEarlierVersions } from './earlierVersions.js';
 import { unwrittenPath } from '../paths/holds.js';
+import { editsOnlyIn } from '../text/editedBase.js';
 
 type CopyOwner = Pick<Replica, 'config' | 'author' | 'authority' | 'device'>;
 

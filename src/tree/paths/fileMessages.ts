@@ -9,6 +9,7 @@ const WAYS_TO_RESOLVE = [
   'kept',
   'lost',
   'both',
+  'join',
   'value',
   'author',
   'merge tool',

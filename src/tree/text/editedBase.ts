@@ -10,7 +10,6 @@ import { headsAfterRestamp } from '../../repo/restamp.js';
 import { unpackBase, withHeads, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { bodyText } from './readFile.js';
 import { withCorrectedBase } from './recordedBase.js';
-import { isNoteForPeople } from './programContent.js';
 import type { ReplacedVersion } from './staleSave.js';
 import { versionsInQuestion, type StaleSaveCandidate } from './staleSaveEvidence.js';
 import {
@@ -22,6 +21,8 @@ import {
 } from './renderFile.js';
 import type { TreeStateChanges } from '../snapshot/state.js';
 import type { LastTextOps } from '../../repo/author.js';
+import type { TextOpId } from '../../crdt/text/op.js';
+import type { CommitRef } from '../../repo/history/api.js';
 
 /** Whether a version rests on pending commits. */
 function isPending({ history }: Replica, { heads }: Pick<BaseVersion, 'heads'>): boolean {
@@ -103,20 +104,17 @@ export interface EditedVersion {
   readonly isLate?: true;
 }
 
-/**
- * The replaced versions that an editor may have shown, oldest first. People strike each other's lines in
- * notes all the time, so there only the last day counts. In a setting, one digit can matter.
- */
+export type Opening = StaleSaveCandidate &
+  Pick<ReplacedVersion, 'editor'> & { readonly base: BaseVersion };
+
+/** Those of the `replaced` versions that an editor may have shown, oldest first. */
 export function possibleOpenings(
   replica: Replica,
-  versions: readonly ReplacedVersion[],
+  replaced: readonly ReplacedVersion[],
   { path, node }: Pick<TreeEntry, 'path' | 'node'>,
   current: BaseVersion,
-  saved: string,
-): readonly (StaleSaveCandidate & { readonly base: BaseVersion })[] {
-  if (versions.length === 0) return [];
-  const isNote = isNoteForPeople(path, saved);
-  const replaced = isNote ? versions.filter(({ isOld }) => !isOld) : versions;
+  { saved, isNote }: { readonly saved: string; readonly isNote: boolean },
+): readonly Opening[] {
   if (replaced.length === 0) return [];
   const textOf = (base: BaseVersion): string => textOfBase(replica, { path, node }, base);
   const now = textOf(current);
@@ -127,10 +125,10 @@ export function possibleOpenings(
   const earlier = versionsInQuestion(replaced, bodyOf, bodies)
     .map((version) => ({ ...version, base: unpackBase(version.base) }))
     .filter(({ base }) => !isPending(replica, base));
-  return earlier.map(({ base, isRecent, isUnread }) => {
+  return earlier.map(({ base, isRecent, isUnread, editor }) => {
     const opened = textOf(base);
     const whole = { opened, current: now, saved };
-    const facts = { isRecent, isUnread, isForPrograms: !isNote };
+    const facts = { isRecent, isUnread, isForPrograms: !isNote, ...(editor && { editor }) };
     return { base, whole, body: { ...bodies, opened: body(opened) }, ...facts };
   });
 }
@@ -151,4 +149,26 @@ export function withBasesAfterCommit(
     return { ...entry, base: withHeads(entry.base, [last]) };
   });
   return { put: entries, removed };
+}
+
+/**
+ * The edits that the version `heads` of a text is made of, and the version `others` isn't. The past
+ * of a commit can't tell, because its author may have edited an older version than the copy had.
+ */
+export function editsOnlyIn(
+  { view, fold }: Replica,
+  node: NodeId,
+  heads: readonly TextOpId[],
+  others: readonly TextOpId[],
+): readonly CommitRef[] {
+  const { document } = view.record(node);
+  const nameOf = ({ log, seq, index }: TextOpId): string => `${log}/${seq}/${index}`;
+  const [inHeads, inOthers] = [new Set(heads.map(nameOf)), new Set(others.map(nameOf))];
+  const edits: CommitRef[] = [];
+  for (const op of document === null ? [] : [...fold.documents.ops(node, document)].reverse()) {
+    const version = [inOthers, inHeads].find((ops) => ops.has(nameOf(op)));
+    for (const base of op.base) version?.add(nameOf(base));
+    if (version === inHeads && op.live) edits.push({ log: op.log, seq: op.seq });
+  }
+  return edits;
 }

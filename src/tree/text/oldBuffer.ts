@@ -7,9 +7,15 @@ import { encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import type { Replica } from '../../repo/replica.js';
 import { isUntouched, packBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
-import { baseOfEntry, possibleOpenings, recordedOrCurrentBase, textOfBase } from './editedBase.js';
+import {
+  baseOfEntry,
+  possibleOpenings,
+  recordedOrCurrentBase,
+  textOfBase,
+  type Opening,
+} from './editedBase.js';
 import { textOnDisk } from './fileBytes.js';
-import type { HeldSave, ReplacedVersionsByNode } from './staleSave.js';
+import type { HeldSave, ReplacedVersionsByNode, ReplacedVersion } from './staleSave.js';
 import {
   dropsInDoubt,
   isOldBuffer,
@@ -17,8 +23,14 @@ import {
   lackedChanges,
   nearestCandidate,
   type LackedChanges,
-  type StaleSaveCandidate,
+  onlyDeletesLines,
+  shownCandidate,
+  type ThreeTexts,
 } from './staleSaveEvidence.js';
+import { meetingOf } from './lineMeeting.js';
+import { bodyText } from './readFile.js';
+import { isNoteForPeople } from './programContent.js';
+import type { Schema } from '../fields/schema.js';
 
 export interface OldBufferSave extends LackedChanges {
   readonly node: NodeId;
@@ -28,12 +40,32 @@ export interface OldBufferSave extends LackedChanges {
   /** The version that the editor seems to have shown, and its bytes. */
   readonly base: BaseVersion;
   readonly opened: Uint8Array;
-  /** True if the save could as well be a template that was filled in again. */
-  readonly addsMuch?: boolean;
+  /** Absent for a strong commit, which always asks. */
+  readonly doubt?: Doubt;
 }
 
-export function heldSaveOf({ node, over, base, dropped, revived }: OldBufferSave): HeldSave {
-  return { kind: 'held', node, over, opened: toHex(packBase(base)), dropped, revived };
+/** What `wn` knows about a save, and so what a commit may do without an answer. */
+export type Doubt =
+  /** A note that only looks like an old buffer. Each commit takes it as it is, and lists its drops. */
+  | 'suspected'
+  /** A note whose editor had the old version. An automatic commit puts the lines back. */
+  | 'known'
+  /** The same, but that would touch a line which the user has changed. Each commit holds it. */
+  | 'touching'
+  /** A strong note that may as well be a filled-in template. An automatic commit lists its drops. */
+  | 'template'
+  /** Code, settings or a table. Each commit holds it, since machines act on such a file. */
+  | 'program';
+
+interface Places {
+  readonly replica: Replica;
+  readonly dir: WorkDir;
+  readonly schema: Schema;
+}
+
+export function heldSaveOf({ node, over, base, dropped, revived, doubt }: OldBufferSave): HeldSave {
+  const known = (doubt === 'known' || doubt === 'touching') && { isKnown: true as const };
+  return { kind: 'held', node, over, opened: toHex(packBase(base)), dropped, revived, ...known };
 }
 
 /**
@@ -41,7 +73,7 @@ export function heldSaveOf({ node, over, base, dropped, revived }: OldBufferSave
  * just have decided a lost race in that way. `text` spares reading the file.
  */
 export function findOldBuffer(
-  { replica, dir }: { readonly replica: Replica; readonly dir: WorkDir },
+  { replica, dir, schema }: Places,
   entry: TreeEntry,
   replaced: ReplacedVersionsByNode,
   isStrong: boolean,
@@ -53,30 +85,97 @@ export function findOldBuffer(
   const saved = text ?? savedTextOf(dir, entry);
   if (saved === null) return null;
   const current = baseOfEntry(replica, entry)!;
-  const saveOf = (base: BaseVersion, whole: StaleSaveCandidate['whole']): OldBufferSave => {
-    const opened = encodeText(whole.opened, base.form);
-    return { node, path, over, base, opened, ...lackedChanges({ whole }) };
+  const isNote = isNoteForPeople(path, saved);
+  const isForPeople = isNote && !schema.mergesByLines(path);
+  const save: SavedFile = {
+    path,
+    isNote,
+    isForPeople,
+    isStrong,
+    // The group writes such a text whole, so no mark could name the changes that a save has dropped.
+    hasStrongRules: isStrong || replica.view.strongText(node) !== null,
+    openingsAmong: (isMeant) =>
+      possibleOpenings(replica, earlier.filter(isMeant), entry, current, { saved, isNote }),
   };
-  if (held !== undefined) {
-    const base = recordedOrCurrentBase(replica, node, fromHex(held.opened));
-    const [opened, received] = [base, current].map((each) => textOfBase(replica, entry, each));
-    const save = saveOf(base, { opened: opened!, current: received!, saved });
-    const known = new Set([...held.dropped, ...held.revived]);
-    if ([...save.dropped, ...save.revived].some((line) => known.has(line))) return save;
-  }
-  const openings = possibleOpenings(replica, earlier, entry, current, saved);
+  const asHeld = (hold: HeldSave): Suspicion | null => {
+    const base = recordedOrCurrentBase(replica, node, fromHex(hold.opened));
+    const textOf = (version: BaseVersion): string => textOfBase(replica, entry, version);
+    const whole = { opened: textOf(base), current: textOf(current), saved };
+    const { dropped, revived } = lackedChanges({ whole });
+    const known = new Set([...hold.dropped, ...hold.revived]);
+    if (![...dropped, ...revived].some((line) => known.has(line))) return null;
+    if (save.hasStrongRules) return { base, whole, doubt: 'known' };
+    return { base, whole, doubt: hold.isKnown ? knownOrTouching(path, whole) : 'suspected' };
+  };
+  const found = (held && asHeld(held)) ?? byEditorFacts(save) ?? byLooks(save);
+  if (found === null) return null;
+  const { base, whole } = found;
+  const opened = encodeText(whole.opened, base.form);
+  const doubt = isForPeople ? found.doubt : 'program';
+  return { node, path, over, base, opened, ...lackedChanges({ whole }), doubt };
+}
+
+interface SavedFile {
+  readonly path: string;
+  readonly isNote: boolean;
+  /** False also for a note that `wn.yaml` merges like code. */
+  readonly isForPeople: boolean;
+  readonly isStrong: boolean;
+  readonly hasStrongRules: boolean;
+  readonly openingsAmong: (isMeant: (version: ReplacedVersion) => boolean) => readonly Opening[];
+}
+
+type Suspicion = Pick<Opening, 'base' | 'whole'> & { readonly doubt: Doubt };
+
+/** If an editor is known to have had a version, any edit of that version counts, however large. */
+function byEditorFacts(save: SavedFile): Suspicion | null {
+  if (!save.isForPeople || save.isStrong) return null;
+  const shownBy = (by: Opening['editor']): Opening | undefined =>
+    shownCandidate(save.openingsAmong(({ editor }) => editor === by));
+  const isEdited = ({ whole }: Opening): boolean => whole.opened !== whole.saved;
+  const locked = save.hasStrongRules ? undefined : shownBy('lock');
+  // Without a further edit, the user may as well have loaded the lines and deleted them.
+  if (locked !== undefined)
+    return {
+      ...locked,
+      doubt: isEdited(locked) ? knownOrTouching(save.path, locked.whole) : 'suspected',
+    };
+  // Lines go back only once into the saves of an editor that leaves no lock.
+  const repeated = shownBy('save');
+  if (repeated === undefined || !isEdited(repeated)) return null;
+  return { ...repeated, doubt: save.hasStrongRules ? 'template' : 'suspected' };
+}
+
+function byLooks(save: SavedFile): Suspicion | null {
+  const { path, isNote, isForPeople, isStrong, hasStrongRules } = save;
+  // People strike each other's lines in notes all the time, so only the last day may hold a strong one.
+  const openings = save.openingsAmong(({ isOld }) => !(isOld && isNote && hasStrongRules));
   const isRevert = openings.some(({ whole }) => whole.opened === whole.saved);
   const guess = nearestCandidate(openings);
-  const isTyped = guess !== undefined && isOldBuffer(guess);
+  const isTyped =
+    guess !== undefined &&
+    (isOldBuffer(guess) || (!isForPeople && !hasStrongRules && onlyDeletesLines(guess)));
   const nearest =
     isTyped || (guess !== undefined && dropsInDoubt(guess))
       ? guess
       : openings.find((each) => isStrong && !isRevert && keepsNoArrival(each));
   if (nearest === undefined) return null;
-  const { opened, current: received, saved: later } = nearest.whole;
-  if (isStrong && mergeFile(path, { base: opened, earlier: received, later }).text === later)
+  const { opened, current, saved } = nearest.whole;
+  if (isStrong && mergeFile(path, { base: opened, earlier: current, later: saved }).text === saved)
     return null;
-  return { ...saveOf(nearest.base, nearest.whole), addsMuch: !isTyped };
+  if (hasStrongRules) return { ...nearest, doubt: isTyped ? 'known' : 'template' };
+  const isKnown = isTyped && nearest.isUnread && nearest.editor !== 'save';
+  return { ...nearest, doubt: isKnown ? knownOrTouching(path, nearest.whole, true) : 'suspected' };
+}
+
+/** Fields merge by their own rules, so only the body counts. Nobody can have corrected an unread line. */
+function knownOrTouching(path: string, whole: ThreeTexts, isUnread = false): Doubt {
+  const meeting = meetingOf({
+    opened: bodyText(path, whole.opened),
+    current: bodyText(path, whole.current),
+    saved: bodyText(path, whole.saved),
+  });
+  return meeting === 'touching' || (meeting === 'resembling' && !isUnread) ? 'touching' : 'known';
 }
 
 /** The text on disk. Null if nobody has touched the file, or if it isn't text. */

@@ -19,6 +19,7 @@ import {
   type ReplacedText,
 } from './replacedFile.js';
 import type { LackedChanges } from './staleSaveEvidence.js';
+import { forgetEditorFacts, readEditorFacts, type EditorFact } from './editorFacts.js';
 
 /** After this time, a replaced version is old. Only a limited number of old ones stay. */
 const REPLACED_KEPT_MS = 24 * 3_600_000;
@@ -35,6 +36,9 @@ const WHOLE_RECORDS_MAX = 500;
 /** This many old versions of strong files stay, and as many of other files. */
 const OLD_VERSIONS_MAX = 500;
 
+/** While an editor has a note open, its first version stays, and this many of its newest. */
+const LOCKED_VERSIONS_MAX = 200;
+
 const HELD = 'tree/held-saves.json';
 const REPLACED = 'tree/replaced';
 const REPLACED_BYTES_MAX = REPLACED_VERSIONS_MAX * 32 * 1024;
@@ -50,6 +54,8 @@ export interface ReplacedVersion {
   /** Replaced so shortly before a save that the user can't have rewritten what arrived. */
   readonly isUnread: boolean;
   readonly isOld: boolean;
+  /** Present if an editor is known to have had the file open at this version or an earlier one. */
+  readonly editor?: EditorFact['by'];
 }
 
 /** A save that a commit has left out. The suspicion then lasts, whatever else the user types. */
@@ -60,6 +66,8 @@ export interface HeldSave extends LackedChanges {
   readonly over: string;
   /** The packed `BaseVersion` that the editor seems to have shown, in hex. */
   readonly opened: string;
+  /** True for a note of which an editor is known to have had the old version. */
+  readonly isKnown?: true;
   /** Set once the lines are back, and until the next save, since the editor may still lack them. */
   readonly isPutBack?: true;
 }
@@ -69,6 +77,8 @@ export interface ReplacedVersionsByNode {
   get(node: NodeId): readonly ReplacedVersion[] | undefined;
   held(entry: TreeEntry): HeldSave | undefined;
 }
+
+type EditorFacts = ReadonlyMap<NodeId, EditorFact>;
 
 export function readHeldSaves(storage: Storage): readonly HeldSave[] {
   return readJsonList(storage, HELD);
@@ -106,6 +116,7 @@ export async function noteReplacedVersions(
     const records = recordsInUse(
       new ReplacedFile(storage.readSync(REPLACED)).records(),
       nowMs,
+      readEditorFacts(storage),
       isStrong,
     );
     await storage.replace(REPLACED, records.flatMap(encodeReplaced));
@@ -117,6 +128,7 @@ export async function noteReplacedVersions(
 function recordsInUse(
   records: readonly ReplacedRecord[],
   nowMs: number,
+  facts: EditorFacts,
   isStrong?: (node: NodeId) => boolean,
 ): ReplacedRecord[] {
   const oldCounts = { strong: 0, other: 0 };
@@ -127,8 +139,10 @@ function recordsInUse(
     const { count = 0, base: next } = newer.get(node) ?? {};
     // A version that couldn't be replaced is noted at each attempt.
     if (next !== undefined && equalBytes(next, base)) return false;
-    if (count >= REPLACED_VERSIONS_MAX && age >= WHOLE_RECORDS_MAX) return false;
-    if (isOld(ms)) {
+    const { by, sinceMs = Infinity } = facts.get(node) ?? {};
+    const isShown = by === 'lock' && (count < LOCKED_VERSIONS_MAX ? ms >= sinceMs : ms === sinceMs);
+    if (!isShown && count >= REPLACED_VERSIONS_MAX && age >= WHOLE_RECORDS_MAX) return false;
+    if (!isShown && isOld(ms)) {
       const kind = isStrong?.(node) ? 'strong' : 'other';
       // Otherwise one hour of typing in a note would push all other files out.
       if (kind === 'other' && count >= REPLACED_VERSIONS_MAX) return false;
@@ -154,6 +168,7 @@ export async function forgetReplacedVersions(
   const kept = bytes && new ReplacedFile(bytes).without(nodes);
   if (kept !== null) await storage.replace(REPLACED, kept);
   await holdSaves(storage, [], ({ node }) => !nodes.has(node));
+  await forgetEditorFacts(storage, nodes);
 }
 
 /**
@@ -170,13 +185,13 @@ export function readReplacedVersions(
     saves.get(node)?.over === hash ? saves.get(node) : undefined;
   const bytes = storage.readSync(REPLACED);
   if (bytes === null) return { get: () => undefined, held };
-  const file = new ReplacedFile(bytes);
+  const [file, facts] = [new ReplacedFile(bytes), readEditorFacts(storage)];
   const searched = new Map<NodeId, readonly ReplacedVersion[] | undefined>();
   let all: ReadonlyMap<NodeId, readonly ReplacedVersion[]> | undefined;
   const get = (node: NodeId): readonly ReplacedVersion[] | undefined => {
     if (searched.size >= SEARCHED_NODES_MAX)
-      return (all ??= versionsIn(file.records(), nowMs, isJustSaved)).get(node);
-    const search = () => versionsIn(file.recordsOf(node), nowMs, isJustSaved).get(node);
+      return (all ??= versionsIn(file.records(), nowMs, facts, isJustSaved)).get(node);
+    const search = () => versionsIn(file.recordsOf(node), nowMs, facts, isJustSaved).get(node);
     return getOrInsert(searched, node, search);
   };
   return { get, held };
@@ -195,14 +210,21 @@ export function replacedBasesOfAnyAge(
 function versionsIn(
   records: readonly ReplacedRecord[],
   nowMs: number,
+  facts: EditorFacts,
   isJustSaved: boolean,
 ): ReadonlyMap<NodeId, readonly ReplacedVersion[]> {
   const replaced = new Map<NodeId, ReplacedVersion[]>();
-  for (const [ms, texts] of recordsInUse(records, nowMs)) {
+  for (const [ms, texts] of recordsInUse(records, nowMs, facts)) {
     const isRecent = nowMs - ms < REPLACED_RECENT_MS;
     const isUnread = isJustSaved && nowMs - ms < REPLACED_UNREAD_MS;
-    const facts = { isRecent, isUnread, isOld: nowMs - ms > REPLACED_KEPT_MS };
-    for (const [id, base] of texts) pushTo(replaced, toHex(id), { base, ...facts });
+    const ages = { isRecent, isUnread, isOld: nowMs - ms > REPLACED_KEPT_MS };
+    for (const [id, base] of texts) {
+      const node = toHex(id);
+      const fact = facts.get(node);
+      // The commit of a save has forgotten all earlier versions, so the saved one comes first.
+      const isKnown = fact?.by === 'save' ? !replaced.has(node) : ms >= (fact?.sinceMs ?? Infinity);
+      pushTo(replaced, node, { base, ...ages, ...(fact && isKnown && { editor: fact.by }) });
+    }
   }
   return replaced;
 }

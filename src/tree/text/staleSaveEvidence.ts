@@ -9,6 +9,7 @@ import { REPLACED_VERSIONS_MAX } from '../../core/limits.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
 import { diffStringLists } from '../../crdt/diff/myers.js';
 import type { ReplacedVersion } from './staleSave.js';
+import { meetingOf } from './lineMeeting.js';
 
 /** A small edit changes or deletes at most this share of the sentences, and of the characters. */
 const REMOVED_SHARE_MAX = 1 / 3;
@@ -28,7 +29,7 @@ const LABEL = /^[^#:]+(?=: )/;
 const WORD = /[\p{L}\p{N}]/u;
 
 /** A text as an editor may have opened it, as it was on disk, and as saved. */
-interface ThreeTexts {
+export interface ThreeTexts {
   readonly opened: string;
   readonly current: string;
   readonly saved: string;
@@ -128,6 +129,35 @@ export function dropsInDoubt({ whole }: StaleSaveCandidate): boolean {
   const isTyped = sentencesMissingIn(opened, saved).length > 0;
   const drops = sentencesMissingIn(saved, current).length > 0;
   return isKept && isTyped && drops && !holdsArrivedText(whole);
+}
+
+/**
+ * Whether the save of a program's file is the opened version with only some lines deleted. A filter does
+ * that to the current version, too, but a machine would act on the missing arrival. A save that leaves
+ * under half of the file is no edit in an editor.
+ */
+export function onlyDeletesLines({ whole }: StaleSaveCandidate): boolean {
+  // JSON's last entry has no comma.
+  const linesOf = (text: string): readonly string[] =>
+    text.split('\n').flatMap((line) => (line.trim() === '' ? [] : line.replace(/,$/, '')));
+  const [opened, saved] = [linesOf(whole.opened), linesOf(whole.saved)];
+  if (saved.length >= opened.length || 2 * saved.length < linesOf(whole.current).length)
+    return false;
+  let matched = 0;
+  for (const line of opened) if (line === saved[matched]) matched += 1;
+  return matched === saved.length;
+}
+
+/** Of versions that an editor is known to have had, the one of which the save is an edit. */
+export function shownCandidate<T extends StaleSaveCandidate>(
+  candidates: readonly T[],
+): T | undefined {
+  const sizes = candidates.map(({ whole }) => editSize(whole.opened, whole.saved).length);
+  const nearest = candidates[sizes.lastIndexOf(Math.min(...sizes))];
+  if (nearest === undefined || holdsArrivedText(nearest.whole)) return undefined;
+  const { dropped, revived } = lackedChanges(nearest);
+  const hasReloaded = meetingOf(nearest.body) === 'seen';
+  return dropped.length + revived.length === 0 || hasReloaded ? undefined : nearest;
 }
 
 /** The received changes that a save takes back, as lines and sentences. */

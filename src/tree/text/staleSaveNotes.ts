@@ -1,40 +1,30 @@
 /**
- * Remembers the saves of notes that looked like those of a stale editor (`./staleSaveEvidence.ts`). An
- * automatic commit has either put the received changes back, or dropped them (`commit/staleSavePolicy.ts`). Both
- * may be wrong, so the user gets to see the note, and can make the other choice.
+ * Lists the committed saves that lacked received changes. A commit has either put those changes back, or
+ * dropped them (`commit/staleSavePolicy.ts`). Both may be wrong, so the user can make the other choice.
+ * Most drops come from marks in the history (`droppedLines.ts`). The other notes are in a local record.
  */
-import { fromHex, toHex } from '../../core/bytes.js';
+import { fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
-import type { CommitId, NodeId } from '../../core/model/ids.js';
-import type { Storage } from '../../core/ports.js';
+import type { CommitId, NodeId, DeviceId } from '../../core/model/ids.js';
+import type { Storage, WorkDir } from '../../core/ports.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
-import {
-  baseOfEntry,
-  possibleOpenings,
-  recordedOrCurrentBase,
-  textOfBase,
-  textOfEntry,
-} from './editedBase.js';
+import { baseOfEntry, recordedOrCurrentBase, textOfBase, textOfEntry } from './editedBase.js';
 import { withCorrectedBase } from './recordedBase.js';
-import { currentBase, lastTextOnDisk, renderDocumentAtPath } from './renderFile.js';
-import {
-  readReplacedVersions,
-  type ReplacedVersion,
-  type ReplacedVersionsByNode,
-} from './staleSave.js';
-import {
-  dropsInDoubt,
-  isOldBuffer,
-  lackedChanges,
-  nearestCandidate,
-  sentencesMissingIn,
-  type LackedChanges,
-} from './staleSaveEvidence.js';
+import { currentBase } from './renderFile.js';
+import { sentencesMissingIn } from './staleSaveEvidence.js';
 import { isFormerId } from '../../repo/forks/movesFile.js';
+import { dropKeysOf, droppedNotesOf, ownMarkedSaves } from './droppedLines.js';
+import type { OldBufferSave } from './oldBuffer.js';
+import { textOnDisk } from './fileBytes.js';
+import type { Draft } from '../../repo/draft.js';
+import { commitKey } from '../../repo/history/api.js';
+import type { DropKey } from '../../core/model/dropMark.js';
+import { crc32c } from '../../core/encoding/crc32c.js';
+import { orNull } from '../../core/errors.js';
 
 const NOTES = 'tree/stale-saves.json';
 /** Two people who type in one file make stale saves all the time. */
@@ -51,11 +41,9 @@ interface RestoredNote {
   /** Packed `BaseVersion`s in hex: the file as it was saved, and as wn then made it. */
   readonly saved: string;
   readonly merged: string;
-  /** A dismissed note stays until the next save, since the editor may still lack the text. */
-  readonly isDismissed?: true;
 }
 
-interface DroppedNote {
+export interface DroppedNote {
   readonly kind: 'dropped';
   readonly node: NodeId;
   readonly dropped: readonly string[];
@@ -63,15 +51,12 @@ interface DroppedNote {
   readonly revived?: readonly string[];
   /** The changes that the saves lacked, oldest first. */
   readonly arrivals?: readonly VersionPair[];
+  /** Present if the note comes from marks, so that another device may list it, too. */
+  readonly marks?: { readonly keys: readonly DropKey[]; readonly savedBy: DeviceId };
 }
 
 /** A change of a file, from one packed `BaseVersion` to another. Both are in hex. */
 type VersionPair = readonly [from: string, to: string];
-
-/** What one save has dropped. */
-interface Drop extends LackedChanges {
-  readonly arrival: VersionPair;
-}
 
 export type StaleSaveNote = RestoredNote | DroppedNote;
 
@@ -85,24 +70,37 @@ function isStored({ ports, history }: Replica, note: StaleSaveNote): boolean {
   return history.find(note.commit) !== null || isFormerId(ports.storage, note.commit);
 }
 
-function openStaleSaveNotes(replica: Replica): readonly StaleSaveNote[] {
-  return readStaleSaveNotes(replica.ports.storage).filter(
-    (note) => (note.kind === 'dropped' || !note.isDismissed) && isStored(replica, note),
-  );
-}
-
 /** An open note, with the present path of its file. */
 export interface StaleSave {
+  /** Stays the same while the note is open. */
+  readonly id: string;
   readonly path: string;
   readonly note: StaleSaveNote;
 }
 
-/** The open notes of files that still exist. Those of one file come oldest first. */
-export function listStaleSaves(replica: Replica): readonly StaleSave[] {
-  return openStaleSaveNotes(replica).flatMap((note) => {
-    const path = replica.view.pathOf(note.node);
-    return path === null ? [] : { path, note };
+/**
+ * The open notes of files that still exist. Those of one file come oldest first. `isWanted` spares the
+ * work for the others.
+ */
+export function listStaleSaves(
+  replica: Replica,
+  isWanted: (id: string) => boolean = () => true,
+): readonly StaleSave[] {
+  const { view, ports } = replica;
+  const local = readStaleSaveNotes(ports.storage).flatMap((note) => {
+    const path = view.pathOf(note.node);
+    const last = note.kind === 'restored' ? note.commit : note.arrivals?.at(-1)?.[1];
+    const id = `${note.node} ${crc32c(utf8(last ?? ''))}`;
+    return path !== null && isStored(replica, note) && isWanted(id) ? { id, path, note } : [];
   });
+  const shared = ownMarkedSaves(replica).flatMap((marked) => {
+    const [id, path] = [`${marked.node} ${commitKey(marked.save)}`, view.pathOf(marked.node)];
+    if (path === null || !isWanted(id)) return [];
+    return droppedNotesOf(replica, marked, path).flatMap((note) =>
+      note ? { id, path, note } : [],
+    );
+  });
+  return [...local, ...shared];
 }
 
 /** For commits that have moved to another log. The caller holds the repository's lock. */
@@ -122,8 +120,9 @@ function changeNotes(storage: Storage, change: (note: StaleSaveNote) => StaleSav
   return writeJsonList(storage, NOTES, readStaleSaveNotes(storage).flatMap(change));
 }
 
+/** A stored list may have notes that were dismissed. */
 function readStaleSaveNotes(storage: Storage): readonly StaleSaveNote[] {
-  return readJsonList(storage, NOTES);
+  return readJsonList<StaleSaveNote>(storage, NOTES).filter((note) => !('isDismissed' in note));
 }
 
 /** The caller holds the repository's lock. */
@@ -134,78 +133,86 @@ export function removeStaleSaveNotes(
   return changeNotes(storage, (note) => (matches(note) ? [] : note));
 }
 
-/** The caller holds the repository's lock. */
-export function dismissStaleSaveNote(
-  storage: Storage,
-  matches: (note: StaleSaveNote) => boolean,
-): Promise<void> {
-  return changeNotes(storage, (note) => {
-    if (!matches(note)) return note;
-    return note.kind === 'restored' ? { ...note, isDismissed: true } : [];
-  });
+/**
+ * Marks the `listed` saves in a commit's draft. Also answers the marks of the edited files whose lines
+ * are back, or a later deletion of those lines would list them again. `state` is as before the commit.
+ */
+export function markDrops(
+  {
+    replica,
+    dir,
+    state,
+  }: { readonly replica: Replica; readonly dir: WorkDir; readonly state: TreeState },
+  draft: Draft,
+  put: readonly TreeEntry[],
+  listed: readonly OldBufferSave[],
+): void {
+  const open = ownMarkedSaves(replica);
+  if (open.length + listed.length === 0) return;
+  const edited = new Map(
+    put.flatMap(({ node, path }) => (draft.targets.has(node) ? [[node, path]] : [])),
+  );
+  for (const marked of open) {
+    const [path, before] = [edited.get(marked.node), state.entryOf(marked.node)];
+    if (path === undefined || before === undefined) continue;
+    const texts = [textOfEntry(replica, before), orNull(() => textOnDisk(dir, path))?.text];
+    const notes = droppedNotesOf(
+      replica,
+      marked,
+      path,
+      texts.flatMap((text) => text ?? []),
+    );
+    if (notes.includes(null)) for (const key of marked.keys) draft.mark({ kind: 'answered', key });
+  }
+  for (const { node, base } of listed) {
+    if (!edited.has(node) || replica.view.strongText(node) !== null) continue;
+    const overwritten = baseOfEntry(replica, state.entryOf(node)!)!;
+    for (const key of dropKeysOf(replica, node, base, overwritten))
+      draft.mark({ kind: 'dropped', key });
+  }
 }
 
 interface CommittedSaves {
   readonly put: readonly TreeEntry[];
-  /** The paths into which the commit has put changes back. */
+  /** The paths into which the commit has put changes back without an answer. */
   readonly late: readonly string[];
-  /** True if an editor saved the files a moment ago. */
-  readonly isJustSaved: boolean;
-  /** True for an automatic commit. Other commits take a suspect save only if the user means it. */
-  readonly isAutomatic: boolean;
-  /** Has the paths about which the user was asked. */
-  readonly answers: ReadonlyMap<string, boolean> | undefined;
+  readonly listed: readonly OldBufferSave[];
 }
 
 /**
- * Call this after a commit is folded, and before it is durable, so that no crash leaves a guess
- * without its note. `state` is as before the commit. Returns the saves that have dropped changes.
+ * Updates the local notes. Call this after a commit is folded, and before it is durable, so that no
+ * crash leaves a guess without its note. `state` is as before the commit.
  */
 export async function noteStaleSaves(
   replica: Replica,
   state: TreeState,
   commit: CommitId,
-  { put, late, isJustSaved, isAutomatic, answers }: CommittedSaves,
-): Promise<readonly StaleSave[]> {
-  const { storage, clock } = replica.ports;
-  const replaced: Pick<ReplacedVersionsByNode, 'get'> = isAutomatic
-    ? readReplacedVersions(storage, clock.wallMs(), isJustSaved)
-    : new Map();
+  { put, late, listed }: CommittedSaves,
+): Promise<void> {
+  const { storage } = replica.ports;
   const stored = readStaleSaveNotes(storage).filter((note) => isStored(replica, note));
-  const wasReplaced = ({ node }: TreeEntry): boolean => replaced.get(node) !== undefined;
-  if (stored.length + late.length === 0 && !put.some(wasReplaced)) return [];
+  const unmarked = listed.filter(({ node }) => replica.view.strongText(node) !== null);
+  if (stored.length + late.length + unmarked.length === 0) return;
   const notes = new Map<NodeId, readonly StaleSaveNote[]>(Map.groupBy(stored, ({ node }) => node));
-  const isLate = new Set(late);
-  const dropping: StaleSave[] = [];
+  const [isLate, drops] = [new Set(late), new Map(unmarked.map((save) => [save.node, save]))];
   for (const entry of put) {
     const { node, path, base } = entry;
-    if (base === null || !(notes.has(node) || isLate.has(path) || wasReplaced(entry))) continue;
+    if (base === null || !(notes.has(node) || isLate.has(path) || drops.has(node))) continue;
     const recorded = state.entryOf(node);
     const before = recorded && withCorrectedBase(replica, recorded);
     if (before?.base == null || before.hash === entry.hash) continue;
-    const isAnswered = answers?.has(path) === true;
-    const isDecided = isLate.has(path) || isAnswered || before.path !== path;
-    const earlier = isDecided ? [] : (replaced.get(node) ?? []);
-    const suspected = suspectedDrop(replica, earlier, before, before.base, entry);
-    if (suspected === null && !notes.has(node) && !isLate.has(path)) continue;
-    const merged = packBase(currentBase(replica, node));
-    const now = textOfVersion(replica, entry, merged);
+    const now = textOfVersion(replica, entry, packBase(currentBase(replica, node)));
     const edit = editBetween(textOfEntry(replica, before) ?? now, now);
     const known = notes.get(node) ?? [];
-    const restoredNotes = known.filter((note) => note.kind === 'restored');
-    const repeated = restoredNotes.filter((note) => isRepeatedBy(edit, note));
-    const drop = isAnswered ? null : (repeatedDrop(repeated, edit, before.base) ?? suspected);
-    const dropped = droppedNoteAfter(node, known, edit, drop);
-    if (drop !== null) dropping.push(...dropped.map((note) => ({ path, note })));
-    const kept = restoredNotes.filter((note) => !note.isDismissed && !repeated.includes(note));
+    const dropped = droppedNoteAfter(node, known, edit, drops.get(node), before.base);
+    const restored = known.filter((note) => note.kind === 'restored' && !isRepeatedBy(edit, note));
     const putBack = isLate.has(path)
       ? restoredNote(replica, entry, commit, base, versionWithArrivals(replica, before))
       : null;
-    if (putBack !== null) kept.push(isAnswered ? { ...putBack, isDismissed: true } : putBack);
-    notes.set(node, [...dropped, ...kept.slice(-RESTORED_NOTES_PER_FILE_MAX)]);
+    if (putBack !== null) restored.push(putBack);
+    notes.set(node, [...dropped, ...restored.slice(-RESTORED_NOTES_PER_FILE_MAX)]);
   }
   await writeJsonList(storage, NOTES, [...notes.values()].flat());
-  return dropping;
 }
 
 /**
@@ -233,33 +240,6 @@ function restoredNote(
   return { kind: 'restored', node: entry.node, commit, added, removed, ...versions };
 }
 
-/** Null unless the save may have come from one of the `earlier` versions. */
-function suspectedDrop(
-  replica: Replica,
-  earlier: readonly ReplacedVersion[],
-  before: TreeEntry,
-  overwritten: Uint8Array,
-  after: TreeEntry,
-): Drop | null {
-  if (earlier.length === 0) return null;
-  const current = recordedOrCurrentBase(replica, before.node, overwritten);
-  const saved = textOfSave(replica, after) ?? '';
-  const nearest = nearestCandidate(possibleOpenings(replica, earlier, before, current, saved));
-  if (nearest === undefined || !(isOldBuffer(nearest) || dropsInDoubt(nearest))) return null;
-  return {
-    ...lackedChanges(nearest),
-    arrival: [toHex(packBase(nearest.base)), toHex(overwritten)],
-  };
-}
-
-/** The entry of a text that is stored whole still names the version before the save. */
-function textOfSave(replica: Replica, entry: TreeEntry): string | null {
-  const base = replica.view.strongText(entry.node) === null ? null : baseOfEntry(replica, entry);
-  const text = base && lastTextOnDisk(replica, entry, base);
-  if (base === null || text === null) return textOfEntry(replica, entry);
-  return renderDocumentAtPath(text, entry.path, base.fields).text;
-}
-
 interface SentenceEdit {
   readonly deleted: ReadonlySet<string>;
   readonly typed: ReadonlySet<string>;
@@ -277,23 +257,13 @@ function isRepeatedBy({ deleted, typed }: SentenceEdit, { added, removed }: Rest
   return added.some((each) => deleted.has(each)) || removed.some((each) => typed.has(each));
 }
 
-function repeatedDrop(
-  repeated: readonly RestoredNote[],
-  { deleted, typed }: SentenceEdit,
-  overwritten: Uint8Array,
-): Drop | null {
-  const [oldest] = repeated;
-  if (oldest === undefined) return null;
-  const revived = repeated.flatMap(({ removed }) => removed.filter((each) => typed.has(each)));
-  return { dropped: [...deleted], revived, arrival: [oldest.saved, toHex(overwritten)] };
-}
-
-/** One file's note of what was dropped, if any. What the user has put right by hand leaves it. */
+/** One file's local note of what was dropped, if any. What the user has put right by hand leaves it. */
 function droppedNoteAfter(
   node: NodeId,
   notes: readonly StaleSaveNote[],
   { deleted, typed }: SentenceEdit,
-  drop: Drop | null,
+  drop: OldBufferSave | undefined,
+  overwritten: Uint8Array,
 ): readonly DroppedNote[] {
   const known = notes.find((note) => note.kind === 'dropped');
   const stillDropped = (known?.dropped ?? []).filter((each) => !typed.has(each));
@@ -302,8 +272,9 @@ function droppedNoteAfter(
   const revived = [...new Set([...stillRevived, ...(drop?.revived ?? [])])];
   if (dropped.length + revived.length === 0) return [];
   // After a crash, the next commit finds the same arrival again.
-  const earlier = (known?.arrivals ?? []).filter(([, to]) => to !== drop?.arrival[1]);
-  const arrivals = drop === null ? earlier : [...earlier, drop.arrival];
+  const arrival = drop && ([toHex(packBase(drop.base)), toHex(overwritten)] as const);
+  const earlier = (known?.arrivals ?? []).filter(([, to]) => to !== arrival?.[1]);
+  const arrivals = arrival === undefined ? earlier : [...earlier, arrival];
   return [{ kind: 'dropped', node, dropped, revived, arrivals }];
 }
 

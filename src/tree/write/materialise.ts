@@ -69,6 +69,7 @@ import type { WriteTargets } from './targets.js';
 import { markLinksOnce } from './unwrittenLinks.js';
 import { addPass, emptyOutcome, type PassTotals } from './passTotals.js';
 import { unwrittenPath, refusedByDisk, type UnwrittenPath } from '../paths/holds.js';
+import { noteEditorLocks } from '../text/editorFacts.js';
 
 export interface MaterialiseResult {
   readonly written: number;
@@ -359,12 +360,10 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
       from ? replacedWithCorrectedBase(replica, from) : [],
     );
     await pass.beforeChange?.(filePathsOf([...writes.map(({ entry }) => entry), ...replaced]));
-    const noted = await noteReplacedVersions(
-      replica.ports.storage,
-      replaced,
-      nowMs(),
-      (node) => replica.view.record(node).strong !== null,
-    );
+    const [{ storage }, atMs] = [replica.ports, nowMs()];
+    const isStrong = (node: NodeId): boolean => replica.view.record(node).strong !== null;
+    await noteEditorLocks(storage, dir, replaced, atMs);
+    const noted = await noteReplacedVersions(storage, replaced, atMs, isStrong);
     if (!pass.isStaged)
       await replica.flush(null, [...noted, state.intentRecord(writes.map(intentOf), [])]);
   }

@@ -96,6 +96,7 @@ export function ConflictChoice({ file, conflict, isLocked }: ChoiceProps) {
       {conflict.kind === 'body' && !conflict.isRace && (
         <p class="answers">{keepButton('both', 'Keep both, as two files')}</p>
       )}
+      {conflict.canJoin && <p class="answers">{keepButton('join', 'Join them into one file')}</p>}
     </div>
   );
 }

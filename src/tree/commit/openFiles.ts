@@ -19,7 +19,7 @@ import {
   PROGRAM_HEAD_BYTES,
 } from '../text/programContent.js';
 import type { Schema } from '../fields/schema.js';
-import type { ScannedItem, ScanResult } from './scan.js';
+import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import { heldPath, type HeldPath, type HoldReason } from '../paths/holds.js';
 import type { HoldsOfRun, RecordedHold } from './holdRecord.js';
 import type { TrackedFolder } from '../write/plan.js';
@@ -31,7 +31,7 @@ import {
   isJsonFile,
   isValidData,
 } from '../../crdt/merge/data/mergeData.js';
-import { withoutHeld } from './leftOut.js';
+import { withoutHeld } from '../scan/leftOut.js';
 
 /** A program may keep its state file open for good. After this time without a write, it is likely whole. */
 const SETTLED_MS = 24 * 3_600_000;

@@ -6,7 +6,7 @@
 import type { Replica } from '../../repo/replica.js';
 import { HOLDS, isKeptOutByRule, type HeldPath } from '../../tree/paths/holds.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { readToldHolds, storeUntold } from '../workspace/untoldFile.js';
+import { readToldHolds, storeUntold } from './untoldFile.js';
 
 export interface HoldsToReport {
   readonly refused: readonly HeldPath[];
