@@ -259,7 +259,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
       '[{path, reason, why, repair?, guard?, looksLike?, outdated?, renamedTo?, lasting?, reported?, pending?, waitsFor?}]',
     sentences: heldPathSentences,
     mark: 'left out',
-    more: (count) => say`${count} more; to list all: ${wn('status', { all: true })}`,
+    more: (count) => say`${count} more; to list all: ${wn('status', { json: true })}`,
     quiet: 'failure',
   },
   keptOut: {

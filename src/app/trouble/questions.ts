@@ -12,7 +12,7 @@ import {
 } from '../../tree/text/staleSaveNotes.js';
 import { readHeldSaves, type HeldSave } from '../../tree/text/staleSave.js';
 import { versionOnDisk } from '../../tree/scan/fileSecrets.js';
-import { uncommittedSecret } from '../../tree/scan/secretCheck.js';
+import { uncommittedSecret, secretCheckOf, type SecretCheck } from '../../tree/scan/secretCheck.js';
 import { statOf, unlessPathFault } from '../../tree/write/onDisk.js';
 import { readChangeHold, type ChangeHold } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
@@ -45,6 +45,7 @@ export interface OpenQuestion {
 export function listQuestions(repository: Repository): readonly OpenQuestion[] {
   const { replica } = repository;
   const change = readChangeHold(replica);
+  const check = secretCheckOf(repository.work);
   const files = readHoldRecord(replica.ports.storage).flatMap(({ path, reason }): FileHold | [] =>
     reason === 'secret' || reason === 'size' || reason === 'packages'
       ? { guard: reason, path }
@@ -52,7 +53,7 @@ export function listQuestions(repository: Repository): readonly OpenQuestion[] {
   );
   return [
     ...(change !== null && change.count > 0 ? [aboutChange(change)] : []),
-    ...files.slice(0, FILES_ASKED_MAX).flatMap((hold) => aboutFile(repository, hold)),
+    ...files.slice(0, FILES_ASKED_MAX).flatMap((hold) => aboutFile(repository, hold, check)),
     ...readHeldSaves(replica.ports.storage).flatMap((save) => {
       const path = replica.view.pathOf(save.node);
       return path === null || save.isPutBack ? [] : aboutSave(replica, path, save);
@@ -102,7 +103,11 @@ function aboutChange(subject: ChangeHold): OpenQuestion {
   };
 }
 
-function aboutFile({ work }: Repository, subject: FileHold): readonly OpenQuestion[] {
+function aboutFile(
+  { work }: Repository,
+  subject: FileHold,
+  check: SecretCheck,
+): readonly OpenQuestion[] {
   const { guard, path } = subject;
   const { replica, dir } = work;
   const [entry, stat] = [replica.view.entry(path), unlessPathFault(() => statOf(dir, path))];
@@ -110,7 +115,7 @@ function aboutFile({ work }: Repository, subject: FileHold): readonly OpenQuesti
   if (guard === 'packages') return [aboutPackages(subject)];
   // The answer lets the file in, so the question must name a secret that the size limit has held first.
   const secret =
-    orNull(() => uncommittedSecret(work, versionOnDisk(dir, path, stat)))?.looksLike ?? null;
+    orNull(() => uncommittedSecret(work, versionOnDisk(dir, path, stat), check))?.looksLike ?? null;
   if (entry !== null) return secret === null ? [] : [aboutSecretEdit(subject, secret)];
   const text = [
     'It is only on this device.',
