@@ -117,7 +117,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit, copy?, alsoBy?}], place?: {line, before, after, keptBy, lead?, tail?, keptWaits?}, reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit, copy?, alsoBy?}], isWaiting?, canJoin?, isUncommitted?, isDecided?, needsStrong?, hint?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?, savedBy?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?, waitsForChoices?: [path], toCommit?: [path], commitWith?: [command], …} as in wn commit; with a merge tool also unresolved?: [{path, why}]';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit, copy?, alsoBy?}], place?: {line, before, after, keptBy, lead?, tail?, keptWaits?}, reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit, copy?, alsoBy?}], isWaiting?, canJoin?, isUncommitted?, isDecided?, needsStrong?, hint?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?, savedBy?}], held?: {path, reason, why}}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?, waitsForChoices?: [path], toCommit?: [path], commitWith?: [command], …} as in wn commit; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   protected async execute(): Promise<Outcome<ConflictsResult>> {

@@ -1,5 +1,7 @@
 /** An editor that was opened before a pull, keeps a swap file beside the note, and saves after the pull. */
 import assert from 'node:assert/strict';
+import { statSync, utimesSync } from 'node:fs';
+import { join } from 'node:path';
 import { openCopy, passCommits } from '../../bench/longHistory.js';
 import { AUTOSAVE_MESSAGE } from '../../src/repo/history/autosave.js';
 import { workspaceOfTwo, type Machine } from './machine.js';
@@ -125,6 +127,47 @@ describe('the automatic commit of a note that is saved after a pull', function (
     assert.equal(desk.read('note.md'), saved);
   });
 
+  it('restores it after a save without an edit, but only once', async () => {
+    for (const expected of [`${NOTE}\n${ARRIVED}`, NOTE]) {
+      lap.write('note.md', NOTE);
+      await autosave(lap);
+      assert.equal(desk.read('note.md'), expected);
+    }
+  });
+
+  it('lists the restored line once, however often the old buffer is saved', async () => {
+    for (const word of ['One', 'Two', 'Three']) {
+      lap.write('note.md', NOTE.replace('First.', `First, ${word}.`));
+      await autosave(lap);
+    }
+    assert.equal((await lap.ok('conflicts')).staleSaves.length, 1);
+    assert.notEqual((await lap.ok('conflicts', 'note.md', '--stale-save', 'keep')).commit, null);
+    assert.equal(lap.read('note.md'), NOTE.replace('First.', 'First, Three.'));
+  });
+
+  for (const [what, lock, savedAfterMs, isRestored] of [
+    ['Vim has read the note again', 'b0VIM 9.1', 1, false],
+    ['Vim has opened the note again after the save', 'b0VIM 9.1', -1, true],
+    ['nano has renewed its lock', 'b0nano 8.4', 1, true],
+  ] as const) {
+    it(`${isRestored ? 'restores it' : 'is as it was saved'} if ${what}`, async function () {
+      const [note, swap] = ['note.md', '.note.md.swp'].map((name) => join(lap.folder, name));
+      // File times are coarse, and the new lock must be told from the old one.
+      const { birthtimeMs } = statSync(note);
+      if (birthtimeMs === 0) this.skip();
+      while (statSync(swap).birthtimeMs < birthtimeMs + 50) {
+        lap.remove('.note.md.swp');
+        lap.write('.note.md.swp', lock);
+      }
+      const saved = NOTE.replace('First.', 'First, edited.');
+      lap.write('note.md', saved);
+      const savedAt = new Date(statSync(swap).birthtimeMs + savedAfterMs);
+      utimesSync(note, savedAt, savedAt);
+      await autosave(lap);
+      assert.equal(desk.read('note.md'), isRestored ? `${saved}\n${ARRIVED}` : saved);
+    });
+  }
+
   for (const [what, arrived, typed] of [
     ['a line that both have changed', 'Third. Sorted on 8 January.', 'Third. Sorted on 9 January.'],
     ['a line that may be the other one, corrected', 'Third.\nMilk: 2', 'Third.\nMilk: 3'],
@@ -226,7 +269,6 @@ describe('the automatic commit of a note that is saved after a pull', function (
   });
 
   for (const [what, saved] of [
-    ['what arrived was deleted, and nothing else', NOTE],
     ['what arrived has got more words', `${NOTE}\n${ARRIVED.replace('other', 'other new')}`],
     ['a part of it was deleted', `First.\n\n${ARRIVED}`],
   ] as const) {

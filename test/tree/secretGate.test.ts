@@ -147,6 +147,7 @@ describe('the check for secrets', () => {
         ...['app/purge/purge.ts', 'app/strong/undoEdits.ts', 'app/strong/voidDecisions.ts'],
         ...['app/trouble/answerSaves.ts', 'tree/conflicts/resolve.ts', 'tree/history/adopt.ts'],
         ...['tree/history/restore.ts', 'tree/history/undo.ts', 'tree/history/undoPeriod.ts'],
+        'tree/conflicts/joinNotes.ts',
       ],
     };
     const skipping = /\.takesSecrets = |takesSecrets: true|allowedSecrets(?::| =) /;

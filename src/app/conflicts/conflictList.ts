@@ -1,6 +1,7 @@
 /** The one list of conflicts: joins its four sources, and passes an answer to the right one. */
 import { nonEmpty } from '../../core/collections.js';
-import { rethrowIfBug } from '../../core/errors.js';
+import type { HeldPath } from '../../tree/paths/holds.js';
+import { orNull, rethrowIfBug } from '../../core/errors.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { markShown } from '../../tree/conflicts/decideDisputes.js';
 import { LostSaveError } from '../../tree/commit/lostRace.js';
@@ -39,6 +40,8 @@ export interface ConflictPage extends Page<ConflictResult> {
   readonly typedOver?: readonly ConflictResult[];
   /** Saves that lacked received changes. Only on the last page, and absent if empty. */
   readonly staleSaves?: readonly StaleSaveResult[];
+  /** Why commits leave out the one file that was asked for. Only if nothing else is listed. */
+  readonly held?: HeldPath;
 }
 
 /** The disputes on the page count as shown from now on. */
@@ -64,7 +67,11 @@ export async function pageOfConflicts(
   if (page.next !== null) return page;
   const typedOver = (await TYPED_OVER.list(request)).map(shown);
   const staleSaves = (await STALE_SAVES.list(request)).map(({ save }) => save);
-  return { ...page, ...nonEmpty({ typedOver, staleSaves }) };
+  const { path } = request;
+  const isEmpty = open.length + typedOver.length + staleSaves.length === 0;
+  const isFile = isEmpty && orNull(() => own.dir.stat(path))?.kind === 'file';
+  const held = isFile && (await own.status([path])).refused.find((each) => each.path === path);
+  return { ...page, ...nonEmpty({ typedOver, staleSaves }), ...(held && { held }) };
 }
 
 /** A cursor would skip the second of two conflicts in one line, so repeated keys get a number. */

@@ -59,8 +59,10 @@ export async function answerStaleSaves(
   const changesFile = ({ kind }: StaleSaveNote): boolean =>
     answer === (kind === 'restored' ? 'keep' : 'restore');
   let { committed } = held;
-  for (const note of notes.filter(changesFile).toReversed())
-    committed = await reverseChoice(repository, note);
+  for (const note of notes.filter(changesFile).toReversed()) {
+    const outcome = await reverseChoice(repository, note);
+    if (outcome.commit !== null) committed = outcome;
+  }
   const others = notes.filter((note) => !changesFile(note));
   const dismissal = await dismissSaves(repository, others);
   return { answered: notes.length + held.answered, committed: committed ?? dismissal };

@@ -43,7 +43,7 @@ function isInText(conflict: ConflictResult): conflict is InText {
 }
 
 export function renderConflictList(
-  { items, total, next, typedOver = [], staleSaves = [] }: ConflictPage,
+  { items, total, next, typedOver = [], staleSaves = [], held }: ConflictPage,
   out: TextOutput,
 ): void {
   const { style } = out;
@@ -70,6 +70,7 @@ export function renderConflictList(
   }
   if (items.length > 0) renderNextPageHint({ items, total, next }, out);
   if (typedOver.length > 0) renderTypedOver(typedOver, out);
+  else if (held !== undefined) out.line`left out ${held.path}: ${held.why}`;
   else if (items.length + staleSaves.length === 0)
     out.line(style.isPlain ? 'No conflicts.' : 'no conflicts');
   renderStaleSaveList(staleSaves, out);

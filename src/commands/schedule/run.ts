@@ -16,7 +16,9 @@ import {
   type Outcome,
 } from '../../app/workspace/outcome.js';
 import { renderSync } from '../../cli/render/sync.js';
-import type { HeldPath } from '../../tree/paths/holds.js';
+import { isKeptOutByRule } from '../../tree/paths/holds.js';
+import { countWithNoun } from '../../app/results/counted.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 type RunResult = (SyncResult & { readonly findings?: readonly CopyFinding[] }) | SkippedSyncResult;
 
@@ -97,9 +99,14 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
       out.line('the previous run is still working; nothing was done');
       return;
     }
-    // A long list is cut, and the mail must name what is new.
-    const rank = ({ path }: HeldPath): number => Number(!this.#newlyHeld.has(path));
-    renderSync({ ...result, refused: result.refused.toSorted((a, b) => rank(a) - rank(b)) }, out);
+    const fresh = result.refused.filter(
+      (held) => this.#newlyHeld.has(held.path) || isKeptOutByRule(held),
+    );
+    const refused = this.#newlyHeld.size > 0 ? fresh : result.refused;
+    renderSync({ ...result, refused }, out);
+    const earlier = result.refused.length - refused.length;
+    if (earlier > 0)
+      out.line`${countWithNoun(earlier, 'other path')} still left out; to list all: ${wn('status')}`;
     for (const { message, repair } of mergeEqual(result.findings ?? []))
       out.line`! ${message}; ${repair}`;
   }

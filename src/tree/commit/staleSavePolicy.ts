@@ -29,7 +29,12 @@ import { changesNeedingStrong } from './boundFiles.js';
 import type { WorkCopy } from './workCopy.js';
 import { heldPath, type HeldPath } from '../paths/holds.js';
 import type { HoldOptions } from './holdSteps.js';
-import { hasEditorLock, readEditorFacts } from '../text/editorFacts.js';
+import {
+  readEditorFacts,
+  editorLocksOf,
+  isSavedAfterReload,
+  reloadTimeOf,
+} from '../text/editorFacts.js';
 import { compareWithDisk } from '../write/onDisk.js';
 
 export const LACKS_CHANGES =
@@ -224,13 +229,16 @@ function oldBuffersAmong(
   });
 }
 
-/** The notes that are gone, or whose editor has closed without a save. Their facts must end. */
+/** The notes that are gone, or whose editor has closed or reloaded without a save. Their facts must end. */
 export function notesOfClosedEditors({ replica, dir, state }: TrackedFolder): ReadonlySet<NodeId> {
-  const closed = [...readEditorFacts(replica.ports.storage)].flatMap(([node, { by }]) => {
+  const closed = [...readEditorFacts(replica.ports.storage)].flatMap(([node, fact]) => {
     const entry = state.entryOf(node);
     if (entry === undefined) return node;
+    if (fact.by !== 'lock') return [];
+    if (isSavedAfterReload(dir, entry.path, fact)) return node;
     // The lock comes first, because an editor removes it after its last save.
-    if (by !== 'lock' || hasEditorLock(dir, entry.path)) return [];
+    const isOpen = editorLocksOf(dir, entry.path).length > 0;
+    if (isOpen && reloadTimeOf(dir, entry.path, fact) === Infinity) return [];
     return orNull(() => compareWithDisk(dir, entry).is) === 'same' ? node : [];
   });
   return new Set(closed);

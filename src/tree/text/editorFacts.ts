@@ -2,6 +2,7 @@
  * Records that an editor had a note open when `wn` replaced it. A deliberate deletion and a save from an
  * old buffer give the same bytes, so only this fact lets `wn` put lines back into a saved note.
  */
+import { bufferOf } from '../../core/bytes.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -14,7 +15,14 @@ const RECORD_PATH = 'tree/editors.json';
 
 export type EditorFact =
   /** An editor's swap or lock file has lain beside the note since `wn` replaced it at that time. */
-  | { readonly by: 'lock'; readonly sinceMs: number }
+  | {
+      readonly by: 'lock';
+      readonly sinceMs: number;
+      /** When each of those files was made. */
+      readonly lockBirthsMs: readonly number[];
+      /** True if `wn` has put lines back, and nothing has arrived since. */
+      readonly isPutBack?: boolean;
+    }
   /** An editor has saved the replaced version itself, and `wn` has then put lines back. */
   | { readonly by: 'save'; readonly sinceMs?: undefined };
 
@@ -31,7 +39,12 @@ function changeFacts(
   return writeJsonList(storage, RECORD_PATH, [...facts]);
 }
 
-export function hasEditorLock(dir: WorkDir, path: string): boolean {
+interface EditorLock {
+  readonly path: string;
+  readonly birthtimeMs: number;
+}
+
+export function editorLocksOf(dir: WorkDir, path: string): readonly EditorLock[] {
   const name = baseName(path);
   const locks = [
     // Vim and `nano --locking`. Vim takes the next name if a swap file is there already.
@@ -42,7 +55,33 @@ export function hasEditorLock(dir: WorkDir, path: string): boolean {
     // LibreOffice.
     `.~lock.${name}#`,
   ];
-  return locks.some((lock) => orNull(() => dir.stat(joinPath(parentPath(path), lock))) !== null);
+  return locks.flatMap((lock) => {
+    const lockPath = joinPath(parentPath(path), lock);
+    const stat = orNull(() => dir.stat(lockPath));
+    return stat === null ? [] : { path: lockPath, birthtimeMs: stat.birthtimeMs };
+  });
+}
+
+const VIM_SWAP_START = 'b0VIM';
+
+/**
+ * When Vim has read the note again, or Infinity. Vim makes a new swap file only for that, as at `:e!`.
+ * Other editors make a new lock at each first keystroke.
+ */
+export function reloadTimeOf(dir: WorkDir, path: string, fact: EditorFact | undefined): number {
+  if (fact?.by !== 'lock') return Infinity;
+  const locks = editorLocksOf(dir, path);
+  const isNewSwap = (lock: EditorLock): boolean =>
+    !fact.lockBirthsMs.includes(lock.birthtimeMs) &&
+    bufferOf(
+      orNull(() => dir.read(lock.path, VIM_SWAP_START.length)) ?? new Uint8Array(),
+    ).toString() === VIM_SWAP_START;
+  return locks.every(isNewSwap) ? Math.min(...locks.map((lock) => lock.birthtimeMs)) : Infinity;
+}
+
+/** Whether the last save comes from a buffer that Vim has read after the arrival. */
+export function isSavedAfterReload(dir: WorkDir, path: string, fact?: EditorFact): boolean {
+  return reloadTimeOf(dir, path, fact) < (orNull(() => dir.stat(path))?.mtimeMs ?? 0);
 }
 
 /** Call it before these files are replaced. This and the other writers need the repository's lock. */
@@ -52,13 +91,14 @@ export async function noteEditorLocks(
   replaced: readonly TreeEntry[],
   nowMs: number,
 ): Promise<void> {
-  const open = replaced.filter(
-    ({ path, base }) => base && isNote(path) && hasEditorLock(dir, path),
-  );
+  const open = replaced.flatMap(({ node, path, base }) => {
+    const locks = base && isNote(path) ? editorLocksOf(dir, path) : [];
+    return locks.length === 0 ? [] : { node, lockBirthsMs: locks.map((lock) => lock.birthtimeMs) };
+  });
   if (open.length === 0) return;
   await changeFacts(storage, (facts) => {
-    for (const { node } of open)
-      if (facts.get(node)?.by !== 'lock') facts.set(node, { by: 'lock', sinceMs: nowMs });
+    for (const { node, lockBirthsMs } of open)
+      facts.set(node, { by: 'lock', sinceMs: facts.get(node)?.sinceMs ?? nowMs, lockBirthsMs });
   });
 }
 
@@ -66,7 +106,10 @@ export async function noteEditorLocks(
 export async function noteSavedByEditor(storage: Storage, nodes: readonly NodeId[]): Promise<void> {
   if (nodes.length === 0) return;
   await changeFacts(storage, (facts) => {
-    for (const node of nodes) facts.getOrInsert(node, { by: 'save' });
+    for (const node of nodes) {
+      const fact = facts.get(node);
+      facts.set(node, fact?.by === 'lock' ? { ...fact, isPutBack: true } : { by: 'save' });
+    }
   });
 }
 

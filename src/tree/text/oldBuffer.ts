@@ -31,6 +31,7 @@ import { meetingOf } from './lineMeeting.js';
 import { bodyText } from './readFile.js';
 import { isNoteForPeople } from './programContent.js';
 import type { Schema } from '../fields/schema.js';
+import { isSavedAfterReload, type EditorFact } from './editorFacts.js';
 
 export interface OldBufferSave extends LackedChanges {
   readonly node: NodeId;
@@ -107,7 +108,11 @@ export function findOldBuffer(
     if (save.hasStrongRules) return { base, whole, doubt: 'known' };
     return { base, whole, doubt: hold.isKnown ? knownOrTouching(path, whole) : 'suspected' };
   };
-  const found = (held && asHeld(held)) ?? byEditorFacts(save) ?? byLooks(save);
+  const fact = replaced.editors.get(node);
+  const found =
+    (held && asHeld(held)) ??
+    (isSavedAfterReload(dir, path, fact) ? null : byEditorFacts(save, fact)) ??
+    byLooks(save);
   if (found === null) return null;
   const { base, whole } = found;
   const opened = encodeText(whole.opened, base.form);
@@ -128,18 +133,17 @@ interface SavedFile {
 type Suspicion = Pick<Opening, 'base' | 'whole'> & { readonly doubt: Doubt };
 
 /** If an editor is known to have had a version, any edit of that version counts, however large. */
-function byEditorFacts(save: SavedFile): Suspicion | null {
+function byEditorFacts(save: SavedFile, fact: EditorFact | undefined): Suspicion | null {
   if (!save.isForPeople || save.isStrong) return null;
   const shownBy = (by: Opening['editor']): Opening | undefined =>
     shownCandidate(save.openingsAmong(({ editor }) => editor === by));
   const isEdited = ({ whole }: Opening): boolean => whole.opened !== whole.saved;
   const locked = save.hasStrongRules ? undefined : shownBy('lock');
-  // Without a further edit, the user may as well have loaded the lines and deleted them.
-  if (locked !== undefined)
-    return {
-      ...locked,
-      doubt: isEdited(locked) ? knownOrTouching(save.path, locked.whole) : 'suspected',
-    };
+  if (locked !== undefined) {
+    // The user has deleted the restored lines again, and changed nothing else.
+    const isMeant = fact?.by === 'lock' && fact.isPutBack === true && !isEdited(locked);
+    return { ...locked, doubt: isMeant ? 'suspected' : knownOrTouching(save.path, locked.whole) };
+  }
   // Lines go back only once into the saves of an editor that leaves no lock.
   const repeated = shownBy('save');
   if (repeated === undefined || !isEdited(repeated)) return null;

@@ -76,6 +76,7 @@ export interface ReplacedVersionsByNode {
   /** The newest last. */
   get(node: NodeId): readonly ReplacedVersion[] | undefined;
   held(entry: TreeEntry): HeldSave | undefined;
+  readonly editors: EditorFacts;
 }
 
 type EditorFacts = ReadonlyMap<NodeId, EditorFact>;
@@ -184,7 +185,7 @@ export function readReplacedVersions(
   const held = ({ node, hash }: TreeEntry): HeldSave | undefined =>
     saves.get(node)?.over === hash ? saves.get(node) : undefined;
   const bytes = storage.readSync(REPLACED);
-  if (bytes === null) return { get: () => undefined, held };
+  if (bytes === null) return { get: () => undefined, held, editors: new Map() };
   const [file, facts] = [new ReplacedFile(bytes), readEditorFacts(storage)];
   const searched = new Map<NodeId, readonly ReplacedVersion[] | undefined>();
   let all: ReadonlyMap<NodeId, readonly ReplacedVersion[]> | undefined;
@@ -194,7 +195,7 @@ export function readReplacedVersions(
     const search = () => versionsIn(file.recordsOf(node), nowMs, facts, isJustSaved).get(node);
     return getOrInsert(searched, node, search);
   };
-  return { get, held };
+  return { get, held, editors: facts };
 }
 
 /** The packed versions of each worknode, oldest first. Decodes the whole file. */

@@ -205,10 +205,12 @@ export async function noteStaleSaves(
     const edit = editBetween(textOfEntry(replica, before) ?? now, now);
     const known = notes.get(node) ?? [];
     const dropped = droppedNoteAfter(node, known, edit, drops.get(node), before.base);
-    const restored = known.filter((note) => note.kind === 'restored' && !isRepeatedBy(edit, note));
     const putBack = isLate.has(path)
       ? restoredNote(replica, entry, commit, base, versionWithArrivals(replica, before))
       : null;
+    const restored = known.filter(
+      (note) => note.kind === 'restored' && !isRepeatedBy(edit, note) && !covers(putBack, note),
+    );
     if (putBack !== null) restored.push(putBack);
     notes.set(node, [...dropped, ...restored.slice(-RESTORED_NOTES_PER_FILE_MAX)]);
   }
@@ -238,6 +240,15 @@ function restoredNote(
   if (added.length + removed.length === 0) return null;
   const versions = { saved: toHex(saved), merged: toHex(merged) };
   return { kind: 'restored', node: entry.node, commit, added, removed, ...versions };
+}
+
+/** Each save from one old buffer gets the same lines back. */
+function covers(later: RestoredNote | null, { added, removed }: RestoredNote): boolean {
+  return (
+    later !== null &&
+    new Set(added).isSubsetOf(new Set(later.added)) &&
+    new Set(removed).isSubsetOf(new Set(later.removed))
+  );
 }
 
 interface SentenceEdit {
