@@ -51,3 +51,73 @@ export function isSqliteSideFile(path: string, readHead: HeadReader): boolean {
   // A journal starts with zeros until SQLite has synced it.
   return hasLogHeader(log) || (/^0*$/.test(start) && readHead(database) !== null);
 }
+
+/**
+ * A row has no separators, so its values run together like one word. The result takes a database piece
+ * by piece, and returns its whole pages as Latin-1, with each long text on a line of its own.
+ */
+export function pagesWithValuesApart(head: Uint8Array): (piece: Buffer) => string {
+  // 1 stands for 65,536.
+  const pageBytes = Math.max(512, ((head[16] ?? 0) << 8) | ((head[17] ?? 0) << 16));
+  const usableBytes = pageBytes - (head[20] ?? 0);
+  let rest = Buffer.alloc(0);
+  return (piece) => {
+    const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece]);
+    const end = bytes.length - (bytes.length % pageBytes);
+    let [text, from] = ['', 0];
+    const whole = bytes.toString('latin1', 0, end);
+    for (let start = 0; start < end; start += pageBytes) {
+      for (const edge of edgesOfLongTexts(bytes.subarray(start, start + usableBytes))) {
+        text += `${whole.slice(from, start + edge)}\n`;
+        from = start + edge;
+      }
+    }
+    rest = Buffer.from(bytes.subarray(end));
+    return text + whole.slice(from);
+  };
+}
+
+/** The kinds of pages that have rows. */
+const [INNER_INDEX, LEAF_INDEX, LEAF_TABLE] = [2, 10, 13];
+const LONG_TEXT_BYTES = 16;
+
+/** Sorted, and within the page, whatever its bytes are. */
+function edgesOfLongTexts(page: Buffer): Uint16Array {
+  const [kind] = page;
+  const edges: number[] = [];
+  if (kind !== INNER_INDEX && kind !== LEAF_INDEX && kind !== LEAF_TABLE) return new Uint16Array();
+  let at = 0;
+  const readNumber = (): number => {
+    let value = 0;
+    for (let count = 1; count < 9 && page[at]! >= 0x80; count++)
+      value = value * 0x80 + page[at++]! - 0x80;
+    return value * 0x80 + (page[at++] ?? 0);
+  };
+  const pointers = kind === INNER_INDEX ? 12 : 8;
+  const pointersEnd = Math.min(pointers + 2 * page.readUInt16BE(3), page.length - 1);
+  // Rows don't overlap, except in a damaged page.
+  let unread = page.length;
+  for (let pointer = pointers; pointer < pointersEnd; pointer += 2) {
+    at = page.readUInt16BE(pointer) + (kind === INNER_INDEX ? 4 : 0);
+    const rowBytes = bytesInPage(readNumber(), page.length, kind === LEAF_TABLE);
+    if (kind === LEAF_TABLE) readNumber();
+    const rowEnd = Math.min(at + rowBytes, page.length - 1);
+    const typesEnd = at + readNumber();
+    for (let value = typesEnd; at < typesEnd && value < rowEnd && unread-- > 0;) {
+      const type = readNumber();
+      const length = type < 12 ? ([0, 1, 2, 3, 4, 6, 8, 8][type] ?? 0) : Math.floor(type / 2) - 6;
+      if (length >= LONG_TEXT_BYTES) edges.push(value, Math.min(value + length, rowEnd));
+      value += length;
+    }
+  }
+  return Uint16Array.from(edges).sort();
+}
+
+/** The rest of a long row is in other pages. */
+function bytesInPage(rowBytes: number, usableBytes: number, isTable: boolean): number {
+  const share = (of255: number): number => Math.floor(((usableBytes - 12) * of255) / 255) - 23;
+  const [least, most] = [share(32), isTable ? usableBytes - 35 : share(64)];
+  if (rowBytes <= most) return rowBytes;
+  const kept = least + ((rowBytes - least) % (usableBytes - 4));
+  return kept <= most ? kept : least;
+}

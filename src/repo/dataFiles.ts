@@ -151,7 +151,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     { holds: 'content', purge: 'remove', damage: 'harmless' },
     {
       'tree/commits-to-repeat.json': 'what 0.7 and 0.8 stored instead of pending commits',
-      'tree/refused-secrets.json': 'checksums of the secrets that commits have left out',
+      'tree/refused-secrets.json': 'checksums of the secrets that 0.10.0 has left out',
       'damage/refused/': 'commits that were refused for their signature',
       'damage/files/': 'damaged files, until their content is back',
       'hooks/*.log hooks/failed hooks/refused': 'the output of hooks',

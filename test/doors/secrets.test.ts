@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { workspaceOfOne, type Answer, type Machine } from '../commands/machine.js';
 import { inWorld } from '../world/load.js';
 import type { SimMachine, SimWorld } from '../world/world.js';
@@ -10,6 +11,7 @@ import { DOORS } from './doors.js';
 const BODY = 'a1B2'.repeat(9);
 const TOKEN = `ghp_${BODY}`;
 const OTHER = `ghp_${'c3D4'.repeat(9)}`;
+const THIRD = `ghp_${'e5F6'.repeat(9)}`;
 const FILES = {
   'a.md': '---\nstatus: todo\n---\nBake.\n',
   'ci.yml': 'name: build\nsteps: [lint, test, pack]\ntoken: none\n',
@@ -190,8 +192,10 @@ describe('a token', () => {
           const { exit, failure } = await run(...argv);
           assert.deepEqual([exit, failure?.code, await hasArrived()], [3, 'secret', false]);
           assert.deepEqual([(await run(...argv, '--force')).exit, await hasArrived()], [0, true]);
-          if (argv[0] === 'set')
-            assert.equal((await run(...argv.map((word) => word.replace(TOKEN, OTHER)))).exit, 0);
+          if (argv[0] !== 'set') return;
+          assert.equal((await run(...argv.map((word) => word.replace('token=', 'old=')))).exit, 0);
+          // Each job is another device, so the earlier job's consent doesn't count.
+          assert.equal((await run(...argv.map((word) => word.replace(TOKEN, OTHER)))).exit, 3);
         }));
 
   it('stays here under wn up, until the user answers its question', () =>
@@ -344,6 +348,66 @@ describe('the check for secrets', () => {
       await ben.ok('commit');
     }));
 
+  it('takes no consent for one secret as consent for a second', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await withCommittedToken(world);
+      for (const each of [ann, ben]) {
+        each.write('ci.yml', `${WITH_TOKEN}mine: ${OTHER}\n`);
+        assert.deepEqual(leftOut(await each.run('commit')), ['ci.yml']);
+      }
+      ann.write('ci.yml', WITH_TOKEN.replace(TOKEN, `${OTHER} ${THIRD}`));
+      assert.deepEqual(leftOut(await ann.run('commit')), ['ci.yml']);
+    }));
+
+  for (const level of [[], ['--strong']]) {
+    it(`lets only the device that has committed a secret renew it ${level.join('')}`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await setUp(world);
+        const commit = async (each: Machine, text: string, ...flags: string[]) => {
+          await each.run('sync');
+          const before = each.read('ci.yml');
+          each.write('ci.yml', before.replace(/(?<=token: )\w+/, text));
+          const { exit } = await each.run('commit', 'ci.yml', ...level, ...flags);
+          if (exit !== 0) each.write('ci.yml', before);
+          await each.ok('sync');
+          return exit;
+        };
+        assert.equal(await commit(ben, 'empty'), 0);
+        assert.equal(await commit(ann, TOKEN, '--force'), 0);
+        for (const each of [ben, ann, ben]) assert.equal(await commit(each, '$& #'), 0);
+        assert.equal(await commit(ben, OTHER), 3);
+        assert.equal(await commit(ann, OTHER), 0);
+        assert.equal(await commit(ann, THIRD), 0);
+      }));
+  }
+
+  it('doesn’t take the copy of a colleague’s sample for a key to renew', () =>
+    inWorld(async (world) => {
+      const { ben } = await withCommittedToken(world);
+      ben.write('mine.yml', WITH_TOKEN);
+      await ben.ok('commit');
+      ben.write('mine.yml', WITH_TOKEN.replace(TOKEN, OTHER));
+      assert.deepEqual(leftOut(await ben.run('commit')), ['mine.yml']);
+    }));
+
+  it('stops a further password in a file that a colleague has let in by its name', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world);
+      const files = { '.env': 'DB_PASSWORD=sample\n', '.netrc': 'machine a password sample\n' };
+      for (const [path, text] of Object.entries(files)) ann.write(path, text);
+      ann.write('.env.test', 'PORT=80\n');
+      await ann.ok('commit', '.env', '.netrc', '.env.test', '--force');
+      await ann.ok('sync');
+      await ben.ok('sync');
+      ben.write('.env', `${files['.env']}LOG=debug\n`);
+      await ben.ok('commit');
+      ben.write('.env', 'DB_PASSWORD=tulip-42\n');
+      ben.write('.netrc', 'machine a password tulip-42\n');
+      ben.write('.env.test', 'PORT=80\nUNLOCK=tulip\n');
+      assert.deepEqual(leftOut(await ben.run('commit')), ['.env', '.env.test', '.netrc']);
+      assert.match(await ben.text('conflicts', '.netrc'), /^left out \.netrc: its change looks/);
+    }));
+
   it('refuses a token as the name of a tag', () =>
     inWorld(async (world) => {
       const { ben } = await withCommittedToken(world);
@@ -357,6 +421,8 @@ describe('the check for secrets', () => {
   it('lets a committed secret be renewed, moved, copied, and brought back', () =>
     inWorld(async (world) => {
       const { ben } = await withCommittedToken(world);
+      ben.write('ci.yml', WITH_TOKEN.replace(TOKEN, THIRD));
+      await ben.ok('commit', 'ci.yml', '--force');
       const edits = [
         () => ben.write('ci.yml', WITH_TOKEN.replace(TOKEN, OTHER)),
         () => ben.rename('ci.yml', 'build.yml'),
@@ -392,6 +458,27 @@ describe('the check for secrets', () => {
       assert.equal((await commit()).exit, 0);
       lines[300_000] = TOKEN;
       assert.match((await commit()).text, /big\.log: .* a GitHub token, in line 300001/);
+    }));
+
+  it('finds a token in the new pages of a large database', () =>
+    inWorld(async (world) => {
+      const { ann } = await setUp(world);
+      const commit = async (statement: string) => {
+        {
+          using database = new DatabaseSync(join(ann.folder, 'app.db'));
+          database.exec(statement);
+        }
+        ann.write('app.db', readFileSync(join(ann.folder, 'app.db')));
+        await world.advance(10_000);
+        return ann.run('commit');
+      };
+      const rows = 'WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200000)';
+      const made = `CREATE TABLE a AS ${rows} SELECT 'user' name, 'row ' || i * 7919 value FROM n`;
+      assert.equal((await commit(made)).exit, 0);
+      const set = (value: string) => `UPDATE a SET value = '${value}' WHERE rowid = 150000`;
+      assert.equal((await commit(set('changed'))).exit, 0);
+      assert.match((await commit(set(`hf_${BODY.slice(2)}`))).text, /Hugging Face token.*VACUUM/);
+      assert.equal((await commit(`${set('gone')}; VACUUM`)).exit, 0);
     }));
 
   it('stops another kind of secret in that file, and the same kind in another', () =>

@@ -259,7 +259,8 @@ export const KEPT_REAL = {
     'node/workDir/jobFolder.ts': 'REMOVALS_PER_PAUSE',
     'repo/log/sealed.ts': 'BLOCKS_AT_ONCE',
     'tree/history/savedVersions.ts': 'PIECE_BYTES',
-    'tree/scan/fileSecrets.ts': 'SMALL_BYTES_MAX SHORT_PIECE_BYTES',
+    'tree/scan/fileSecrets.ts': 'SMALL_BYTES_MAX READ_BYTES_MAX',
+    'tree/scan/searchedText.ts': 'SHORT_PIECE_BYTES',
   },
   'a size, an estimate or a factor, and no threshold': {
     'core/limits.ts': 'RENEWALS_PER_LEASE',

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join as joinPath } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { SECRET_SCAN_BYTES } from '../../src/core/limits.js';
 import { encodeRecoveryKey } from '../../src/caps/recovery.js';
-import { maskSecrets, SECRET_CHARS_MAX, SECRET_FORMS } from '../../src/core/text/secretPatterns.js';
-import { lineOfSecret, secretsIn } from '../../src/tree/scan/fileSecrets.js';
-import { SecretCheck } from '../../src/tree/scan/secretCheck.js';
+import { maskSecrets, SECRET_CHARS_MAX } from '../../src/core/text/secretPatterns.js';
+import { placeOfSecret, secretsIn } from '../../src/tree/scan/fileSecrets.js';
 
 const secretsOf = (path: string, content: string | Buffer, isPrivate = false) =>
   secretsIn({ path, isPrivate, pieces: () => [Buffer.from(content)] });
@@ -13,31 +16,10 @@ const looks = (path: string, content: string | Buffer = '', isPrivate = false): 
 /** Spelled in parts, so that no scanner of repositories takes this file for the real thing. */
 const join = (...parts: readonly string[]): string => parts.join('');
 const BASE64 = 'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7'.repeat(2);
-const HEX = '0f1e2d3c'.repeat(8);
-const WORD = BASE64.slice(0, 48);
 const pem = (kind: string): string => join('-----BEGIN ', kind, '-----\n', BASE64, '\n');
 
-describe('tree/secrets: renewed keys', () => {
-  it('share one reading of the refused secrets', () => {
-    const read: string[] = [];
-    const storage = { readSync: (path: string) => (read.push(path), null) };
-    const settings = { config: { settings: {} }, ports: { storage } };
-    const check = new SecretCheck({ settings, committed: null });
-    const withKey = (number: number) => ({
-      path: 'a.conf',
-      pieces: () => [Buffer.from(join('npm', '_', WORD, `${number}\n`))],
-    });
-    for (const number of [1, 2, 3])
-      assert.equal(
-        check.inContent(withKey(number), () => [withKey(0)]),
-        null,
-      );
-    assert.deepEqual(read, ['tree/refused-secrets.json']);
-  });
-});
-
 describe('tree/secrets: what is refused', () => {
-  for (const name of ['.env', '.env.local', '.ENV.production', '.env.examples']) {
+  for (const name of ['.env', '.env.local', '.ENV']) {
     it(name, () => assert.equal(looks(`a/${name}`), 'an environment file with secrets'));
   }
   for (const name of ['id_rsa', 'id_ed25519', 'id_ecdsa_sk']) {
@@ -75,6 +57,36 @@ describe('tree/secrets: what is refused', () => {
     assert.equal(looks('kubeconfig', `client-certificate-data: ${btoa(pem('CERTIFICATE'))}`), null);
   });
 
+  it('another environment file, unless each value is harmless', () => {
+    const harmless = [
+      ...['A=', 'A=""', 'DEBUG=true', 'USE_TOKEN=0', 'PORT=3000 # web', 'export TOKEN_TTL=3600'],
+      ...['KEY=YOUR_KEY', 'KEY="your-api-key"', 'KEY=PUT_KEY_HERE', 'KEY=<a key>', 'KEY=xxxx'],
+      ...['PASSWORD=changeme', 'PASSWORD=CHANGE_ME', 'KEY=op://work/db/password', 'KEY=$OTHER'],
+      ...["KEY='{{ name }}'", 'KEY=${A:-}', 'KEY=$(pass db)', 'DB=pg://a:${PW}@db', '# A comment.'],
+    ];
+    const secret = [
+      ...['PASSWORD=tulip', 'DB_PIN=4711', 'apiKey: 7Hq2xV9s', 'PASSWORD="your2 is mine"'],
+      ...['# DB_PASSWORD=7Hq2xV9s', 'KEY=${A:-7Hq2xV9s}', 'DB=pg://a:7Hq2xV9s@${HOST}'],
+      ...['SECRET=/7Hq2xV9s+Ab', 'PASSWORD=$ecret7Hq2', 'DBPASS=tulip#42'],
+    ];
+    const whole = (line: string) => `${harmless.join('\r\n')}\r\n${line}`;
+    for (const name of ['.env.production', '.env.test.local', '.env.dist.local', 'app.env']) {
+      assert.equal(looks(name, whole(''), true), null, name);
+      for (const line of secret) assert.notEqual(looks(name, whole(line)), null, line);
+    }
+    for (const line of ['UNLOCK=correct horse', 'a line without a name'])
+      assert.notEqual(looks('.env.production', whole(line)), null, line);
+  });
+
+  it('a hash of a password, except as a sample in an article', () => {
+    const line = join('ann:$y$', 'j9T$', BASE64, ':19000:0:99999:7:::\n');
+    for (const name of ['dump.log', 'users.txt'])
+      assert.equal(looks(name, `root:*:19000::::::\n${line}`), 'a file of passwords');
+    assert.equal(looks('dump.log', `$ cat shadow\n${line}`), 'a file of passwords');
+    for (const name of ['shadow.md', 'shadow.html', 'README'])
+      assert.equal(looks(name, `Each account has a line:\n\n${line}`), null);
+  });
+
   const recoveryKey = encodeRecoveryKey({
     ws: 'ab'.repeat(32),
     name: 'x',
@@ -99,78 +111,11 @@ describe('tree/secrets: what is refused', () => {
     ['a key of OpenVPN', join('-----BEGIN OpenVPN ', 'Static key V1-----\n', 'ab12'.repeat(8))],
     ['a key of OpenVPN', pem('OpenVPN tls-crypt-v2 client key')],
     ['a private key of WireGuard', join('PrivateKey = ', BASE64.slice(0, 43), '=')],
-    ['a file of passwords', join('ann:$y$', 'j9T$', BASE64, ':19000:0:99999:7:::')],
-    ['a file of passwords', join('ann:$apr1$', 'abcdefgh$', BASE64.slice(0, 22))],
-    [
-      'an OpenAI API key',
-      join('sk-proj-', BASE64.slice(0, 58), 'T3Blb', 'kFJ', BASE64.slice(0, 58)),
-    ],
-    ['a DigitalOcean token', join('dop_', 'v1_', 'ab12'.repeat(16))],
-    ['a PyPI token', join('pypi-', 'AgEIcHlwaS5vcmc', BASE64)],
     ['a private SSH key', 'PuTTY-User-Key-File-3: ssh-ed25519\n'],
-    ['a private key of age', join('AGE-SECRET-', 'KEY-1', 'Q'.repeat(58))],
     ['a workspace’s recovery key', recoveryKey],
     ['a workspace’s recovery key', recoveryKey.toUpperCase()],
     ['a workspace’s recovery key', `Hi,\n${recoveryKey.replace(/^/gm, '>> ')}`],
     ['a workspace’s recovery key', recoveryKey.replaceAll('\n', '<br>')],
-    ['a ticket to a workspace', join('wn join wn-ticket-1.', 'aB3_-'.repeat(10))],
-    ['an AWS access key', join('key = AKIA', 'Q2W3E4R5T6Y7U8I9')],
-    ['an AWS access key', join('key = ASIA', 'Q2W3E4R5T6Y7U8I9')],
-    ['a GitHub token', join('ghp_', 'a1B2'.repeat(9))],
-    ['a GitHub token', join('github_pat_', 'a'.repeat(22), '_', 'b'.repeat(59))],
-    ['a GitLab token', join('glpat-', 'abcde'.repeat(4))],
-    ['a Slack token', join('xoxb-', '123456789012-123456789012-abc')],
-    ['a Google API key', join('AIza', 'Sy'.repeat(17), 'x')],
-    ['a Stripe key', join('sk_live_', 'a1'.repeat(12))],
-    ['an Anthropic API key', join('sk-ant-', 'api03-', 'aB3_-'.repeat(18))],
-    ['an npm token', join('npm_', 'a1B2'.repeat(9))],
-    ['an npm token', join('//registry.npmjs.org/:_authToken=', '0f0f0f0f-0000')],
-    ['a Slack webhook', join('https://hooks.slack.', 'com/services/T0AAAAAAA/B0AAAAAAA/', WORD)],
-    ['a Discord webhook', join('https://discord.', 'com/api/webhooks/123456789012345678/', BASE64)],
-    ['an Azure storage key', join('AccountName=a;Account', 'Key=', BASE64.slice(0, 86), '==')],
-    ['a 1Password token', join('ops_', 'eyJ', BASE64)],
-    ['an Airtable token', join('pat', WORD.slice(0, 14), '.', HEX)],
-    ['an Atlassian token', join('ATATT3', 'xFfGF0', BASE64)],
-    ['an AWS Bedrock key', join('ABSK', 'QmVkcm9j', BASE64)],
-    ['an Azure client secret', join('abc8', 'Q~', WORD.slice(0, 34))],
-    ['a Buildkite token', join('bkua', '_', HEX.slice(0, 40))],
-    ['a CircleCI token', join('CCIPAT', '_', WORD.slice(0, 22), '_', HEX.slice(0, 40))],
-    ['a Docker token', join('dckr_', 'pat_', WORD.slice(0, 27))],
-    ['a Doppler token', join('dp.', 'st.prd.', WORD)],
-    ['a Fly.io token', join('FlyV1 fm2', '_', BASE64)],
-    ['a GitHub token', join('ghp_', WORD)],
-    ['a GitHub token', join('ghs_', '123456_eyJ', WORD, '.', WORD)],
-    ['a GitLab token', join('glpat-', WORD, '.01.171a2b3c4')],
-    ...['dt', 'rt', 'cbt', 'ptt', 'agent', 'oas'].map(
-      (kind) => ['a GitLab token', join('gl', kind, '-', WORD)] as const,
-    ),
-    ['a Google client secret', join('GOCSPX', '-', WORD.slice(0, 28))],
-    ['a Google access token', join('ya29', '.', BASE64)],
-    ['a Grafana token', join('glsa', '_', WORD.slice(0, 32), '_0f1e2d3c')],
-    ['a Groq API key', join('gsk', '_', BASE64.slice(0, 52))],
-    ['a Heroku token', join('HRKU', '-AA', BASE64.slice(0, 58))],
-    ['a Hugging Face token', join('hf', '_', WORD.slice(0, 34))],
-    ['a Linear API key', join('lin_', 'api_', WORD.slice(0, 40))],
-    ['a Netlify token', join('nfp', '_', WORD.slice(0, 36))],
-    ['a Notion token', join('ntn', '_12345678901', WORD.slice(0, 35))],
-    ['an OpenAI API key', join('sk-', WORD.slice(0, 20), 'T3Blb', 'kFJ', WORD.slice(0, 20))],
-    ['an OpenRouter API key', join('sk-or-', 'v1-', HEX)],
-    ['an OpenShift token', join('sha256', '~', WORD.slice(0, 43))],
-    ['a Perplexity API key', join('pplx', '-', WORD)],
-    ['a PlanetScale token', join('pscale_', 'pw_', WORD)],
-    ['a Postman API key', join('PMAK', '-', HEX.slice(0, 24), '-', HEX.slice(0, 34))],
-    ['a Pulumi token', join('pul', '-', HEX.slice(0, 40))],
-    ['a RubyGems API key', join('rubygems', '_', HEX.slice(0, 48))],
-    ['a SendGrid API key', join('SG', '.', WORD.slice(0, 22), '.', WORD.slice(0, 43))],
-    ['a Sentry token', join('sntryu', '_', HEX)],
-    ['a Shopify token', join('shpat', '_', HEX.slice(0, 32))],
-    ['a Slack token', join('xapp', '-1-A0123456789-123456789-', HEX)],
-    ['a Stripe key', join('rk_', 'live_', BASE64.slice(0, 99))],
-    ['a Supabase key', join('sbp', '_', HEX.slice(0, 40))],
-    ['a Tailscale key', join('tskey-', 'auth-kAbCdE1CNTRL-', WORD.slice(0, 32))],
-    ['a Telegram bot token', join('https://api.example/bot1234567890', ':AA', WORD.slice(0, 33))],
-    ['a Terraform token', join(WORD.slice(0, 14), '.atlas', 'v1.', BASE64.slice(0, 67))],
-    ['a Vault token', join('hvs', '.', BASE64.slice(0, 95))],
   ];
   for (const [what, content] of contents) {
     it(`${what}: ${content.slice(0, 30).replaceAll('\n', ' ')}`, () => {
@@ -178,21 +123,11 @@ describe('tree/secrets: what is refused', () => {
     });
   }
 
-  it('each form has an example above', () => {
-    for (const [kind, start, rest] of SECRET_FORMS) {
-      const whole = new RegExp(start.source + rest.source, 'm');
-      assert.ok(
-        contents.some(([what, text]) => what === kind && whole.test(text)),
-        `${whole}`,
-      );
-    }
-  });
-
   it('a mask leaves nothing of a secret', () => {
     for (const [what, content] of contents) {
       const masked = maskSecrets(`Before\n${content}\nAfter.`);
       assert.match(masked, /^Before\n[^]*\[masked\][^]*\nAfter\.$/, what);
-      assert.doesNotMatch(masked, /MIIEvQ|0f1e2d3c|a1B2/, what);
+      assert.doesNotMatch(masked, /MIIEvQ/, what);
     }
     const key = `${pem('PRIVATE KEY')}${BASE64}\nc2hvcnQ=\n-----END PRIVATE KEY-----`;
     assert.equal(maskSecrets(`key: ${key} (new)`), 'key: [masked] (new)');
@@ -208,7 +143,7 @@ describe('tree/secrets: what is refused', () => {
   it('a token anywhere in a text, with its line, but only at the start of a binary file', () => {
     const late = `${'A line.\n'.repeat(SECRET_SCAN_BYTES)}${token}\n`;
     const pieces = () => late.match(/[^]{1,30000}/g)!.map((piece) => Buffer.from(piece));
-    assert.equal(lineOfSecret({ path: 'a.md', pieces }, token), SECRET_SCAN_BYTES + 1);
+    assert.equal(placeOfSecret({ path: 'a.md', pieces }, token), SECRET_SCAN_BYTES + 1);
     assert.deepEqual(secretsOf('a.md', late), [{ kind: 'a GitHub token', text: token }]);
     assert.equal(looks('a.db', `\0\0\0\x01 ${token}`), 'a GitHub token');
     assert.equal(looks('a.db', `\0\0\0\x01 ${late}`), null);
@@ -246,6 +181,8 @@ describe('tree/secrets: what is refused', () => {
     for (const line of [
       ...['password =\nuser = root', 'password=${DB_PASSWORD}', 'password: "{{ vault }}"'],
       ...['# password=tulip', 'password_file=/etc/pw', 'psk-flags=1', 'use_password = true'],
+      ...['"jsonwebtoken": "^9.0.2",', '"auth-token": "5.0.1-rc.1"', '  id-token: write'],
+      ...['password = changeme', 'api_key: YOUR_API_KEY', 'token = op://work/npm/token'],
     ])
       assert.equal(looks('a.conf', `${line}\n`, true), null, line);
     assert.equal(looks('login.py', 'password = request.form\n', true), null);
@@ -257,11 +194,14 @@ describe('tree/secrets: what is let through', () => {
     '.env.example',
     '.env.sample',
     '.env.template',
+    '.env.local.example',
+    '.env.j2',
+    'app.sample.env',
     '.envrc',
     'env',
     'a.env.md',
   ]) {
-    it(name, () => assert.equal(looks(name), null));
+    it(name, () => assert.equal(looks(name, 'PASSWORD=tulip-42\n'), null));
   }
   for (const name of ['id_rsa.pub', 'id_ed25519.pub', 'id.md', 'key.pem', 'netrc']) {
     it(name, () =>
@@ -275,6 +215,14 @@ describe('tree/secrets: what is let through', () => {
     'A token looks like ghp_xxxx or github_pat_11ABC, a Slack one like xoxb-…',
     'AKIAIOSFODNN7EXAMPLE is the key of the documentation.',
     'MAKIAQ2W3E4R5T6Y7U8I9 is a serial number.',
+    'ASIAPACIFICDISTRIBUTION,4 and ASIAPACIFICSALES2019',
+    'ASIALPDAQFEVVHSLAKWKRQTLGQHDFSAGEGLYTHMK LTAIQFEVVHSLAKWKRQTLGQHD',
+    join('?X-Amz-Credential=ASIA', 'Q2W3E4R5T6Y7UQIW%2F20260101%2Feu-west-1%2Fs3'),
+    join('?Expires=1&amp;AWSAccessKeyId=AKIA', 'Q2W3E4R5T6Y7UQIW&Signature=a'),
+    'highs_0f1e2d3c0f1e2d3c0f1e2d3c0f1e2d3c0f1e2d3c.csv hvs.a_long_name_of_a_python_method',
+    `glpat-your-own-gitlab-token glpat-paste-the-token-here ghp_${'0'.repeat(36)}`,
+    '//registry.npmjs.org/:_authToken=YOUR_NPM_TOKEN',
+    pem('PRIVATE KEY').replace(BASE64, 'X'.repeat(64)),
     'A ticket is a line: wn-ticket-1.…',
     'The recovery key file starts with the line `wn-recovery-key-1`.\nkey: see above\n',
     '//registry.npmjs.org/:_authToken=${NPM_TOKEN}',
@@ -295,15 +243,18 @@ describe('tree/secrets: what is let through', () => {
     'recovery lines': 'wn-recovery-key-1\n'.repeat(4_000),
     words: 'A'.repeat(SECRET_SCAN_BYTES),
     'token heads': 'sk-'.repeat(SECRET_SCAN_BYTES),
+    'open templates': `A=${'{{$(<%'.repeat(SECRET_SCAN_BYTES)}`,
     'ticket heads': 'wn-ticket-1.a'.repeat(5_000),
   };
   for (const [what, text] of Object.entries(hostile)) {
-    it(`gets done with ${what}`, () => assert.equal(looks('a.md', text), null));
+    it(`gets done with ${what}`, () => {
+      for (const name of ['a.md', 'a.env', 'a.conf']) assert.equal(looks(name, text, true), null);
+    });
   }
 });
 
 describe('the search for secrets in a whole file', () => {
-  const AWS = ['AKIA', 'MADEUPMADEUP0000'].join('');
+  const AWS = ['AKIA', 'MADEUPMADEUP2345'].join('');
   const STRIPE = ['sk_live_', 'MadeUp'.repeat(4)].join('');
   const found = (text: string, ...cuts: number[]) =>
     secretsIn({
@@ -319,6 +270,32 @@ describe('the search for secrets in a whole file', () => {
       ['an environment file with secrets', 'an AWS access key'],
     );
   });
+
+  it('searches all of a tar archive, where each file begins a line', () => {
+    const header = `${'a.txt'.padEnd(257, '\0')}ustar`.padEnd(512, '\0');
+    const archive = `${header}${'x '.repeat(100_352)}${header}`;
+    assert.deepEqual(found(`${archive}${AWS}\0`), ['an AWS access key']);
+    assert.deepEqual(found(`${archive}PuTTY-User-Key-File-3: a`), ['a private SSH key']);
+  });
+
+  for (const pageBytes of [512, 4_096, 65_536]) {
+    it(`searches each value of a database with pages of ${pageBytes} bytes`, () => {
+      using folder = mkdtempDisposableSync(joinPath(tmpdir(), 'wn-secrets-'));
+      const path = joinPath(folder.path, 'a.db');
+      using database = new DatabaseSync(path);
+      database.exec(`PRAGMA page_size = ${pageBytes}; PRAGMA synchronous = OFF;
+        CREATE TABLE a (name, value, more); CREATE INDEX by_value ON a (value, name); BEGIN`);
+      const insert = database.prepare('INSERT INTO a VALUES (?, ?, ?)');
+      const keys = [...'BCDEFGHIJK'].map((letter) => AWS.slice(0, -1) + letter);
+      for (let row = 0; row < 5_000; row++) {
+        const value = row % 500 === 499 ? keys[Math.floor(row / 500)] : 'ASIAPACIFICDISTRIBUTION';
+        insert.run(`user${row}`, value, 'More'.repeat(row % 100 === 0 ? 20_000 : 5));
+      }
+      database.exec('COMMIT; VACUUM');
+      const texts = secretsOf('a.db', readFileSync(path)).map(({ text }) => text);
+      assert.deepEqual(texts.sort(), keys);
+    });
+  }
 
   it('gives the same answer wherever the pieces end', () => {
     const start = 80_000;

@@ -4,8 +4,8 @@
  */
 import { utf8 } from '../../core/bytes.js';
 import { nullOn } from '../../core/errors.js';
-import type { CheckedFile } from '../../tree/scan/fileSecrets.js';
-import { SecretError, secretsAddedTo } from '../../tree/scan/secretCheck.js';
+import { secretsIn, type CheckedFile } from '../../tree/scan/fileSecrets.js';
+import { identityOf, SecretError } from '../../tree/scan/secretCheck.js';
 import type { RunnerAccess, RunnerChange, RunnerNewFile } from './access.js';
 
 function typedVersion(path: string, texts: readonly string[]): CheckedFile {
@@ -17,26 +17,27 @@ export function checkedNewFile(file: RunnerNewFile): RunnerNewFile {
   const { title, body, assignments, folder, takesSecrets } = file;
   const path = title === null ? file.path : 'the task';
   const typed = typedVersion(folder ? '' : path, [body, title ?? '', ...assignments]);
-  const [secret] = takesSecrets === true ? [] : secretsAddedTo(typed);
+  const [secret] = takesSecrets === true ? [] : secretsIn(typed);
   if (secret !== undefined) throw new SecretError([{ path, looksLike: secret.kind }]);
   return { ...file, takesSecrets: true };
 }
 
-/** Like `checkedNewFile`. Reads the file only if the change has a secret, which may replace one of its kind. */
+/** Like `checkedNewFile`. Reads the file only if the change has a secret, which the file may have already. */
 export async function checkedChange(
   access: Pick<RunnerAccess, 'readFile'>,
   change: RunnerChange,
 ): Promise<RunnerChange> {
   const { path, assignments, timeoutMs } = change;
-  const typed = typedVersion(path, assignments);
-  if (change.takesSecrets !== true && secretsAddedTo(typed).length > 0) {
+  const found = change.takesSecrets === true ? [] : secretsIn(typedVersion(path, assignments));
+  if (found.length > 0) {
     const pieces: Uint8Array[] = [];
     const keep = (piece: Uint8Array): Promise<void> =>
       Promise.resolve(void pieces.push(Buffer.from(piece)));
     await access
       .readFile({ path, at: null, strong: false, timeoutMs }, keep)
       .catch(nullOn('invalid', 'usage'));
-    const [secret] = secretsAddedTo(typed, () => [{ path, pieces: () => pieces }]);
+    const had = new Set(secretsIn({ path, pieces: () => pieces }, 'all').map(identityOf));
+    const secret = found.find((each) => !had.has(identityOf(each)));
     if (secret !== undefined)
       throw new SecretError([{ path, looksLike: secret.kind, isEdit: true }]);
   }

@@ -1,7 +1,6 @@
 /** The steps from the changes on disk to a checked draft. Ordinary and strong commits share them. */
 import type { OpSink } from '../../repo/draft.js';
 import { writePrivateRecord } from '../private/record.js';
-import { rememberRefusedSecrets } from '../scan/refusedSecrets.js';
 import { withoutMassChange } from '../scan/massChange.js';
 import { noteScannedOwners } from '../snapshot/owners.js';
 import type { WritePlanInput } from '../write/plan.js';
@@ -58,7 +57,6 @@ export async function draftChangesOnDisk(
   // Make the ops and check them. The user's hook runs after the reading, so a save during it shows.
   const recorded = await addScanToDraft(input, draft, options, taken, secrets, saves.opened);
   if (beside !== null) requireKnownHolds(beside.lateCausesAmong(recorded.refused));
-  await rememberRefusedSecrets(storage, secrets.refused);
   const mismatched = requireMatch(options, await checkDraft(places, draft, recorded));
   if (draft.size > 0 && !options.skipsCheck) await checkScan(work, taken.found, recorded.refused);
 

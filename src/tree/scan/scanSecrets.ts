@@ -17,13 +17,18 @@ import { allowSecretsCommand, secretAllowance, type CopySettings } from './allow
 import {
   hasSecretName,
   isPasswordDatabase,
-  lineOfSecret,
+  placeOfSecret,
   mayHaveSecretAt,
   versionOnDisk,
   type CheckedFile,
   type LikelySecret,
 } from './fileSecrets.js';
-import { committedVersions, SecretCheck, type FoundSecret } from './secretCheck.js';
+import {
+  committedVersions,
+  SecretCheck,
+  type EarlierVersion,
+  type FoundSecret,
+} from './secretCheck.js';
 import { heldPath, type HeldPath } from '../paths/holds.js';
 
 /** What the user has said about files that look like secrets. */
@@ -50,8 +55,6 @@ type ScannedFolder =
 export class ScanSecrets {
   /** The files that Git encrypts, and that the user has let in. */
   readonly shared: string[] = [];
-  /** The secrets for which a file is left out. */
-  readonly refused: string[] = [];
   private readonly check: SecretCheck;
 
   constructor(
@@ -77,7 +80,8 @@ export class ScanSecrets {
     const isUnchanged = entries.some(({ hash }) => hash === item.hash);
     if (isUnchanged && (item.hash === this.entryAt(path)?.hash || !hasSecretName(path)))
       return null;
-    const earlier = (): readonly CheckedFile[] => entries.flatMap((each) => this.versionsOf(each));
+    const earlier = (): readonly EarlierVersion[] =>
+      entries.flatMap((each) => this.versionsOf(each));
     const isRead = entries.length > 0 || item.isLeftToCommit !== true;
     try {
       const file = versionOnDisk(this.folder.dir, path, stat);
@@ -122,11 +126,14 @@ export class ScanSecrets {
   }
 
   /** Also the version that was on disk: a colleague may have removed a secret that is still there. */
-  private versionsOf(entry: TreeEntry): readonly CheckedFile[] {
+  private versionsOf(entry: TreeEntry): readonly EarlierVersion[] {
     const { folder } = this;
     if (folder.state === undefined) return [];
     const pieces = (): readonly Uint8Array[] => [utf8(textOfEntry(folder.replica, entry) ?? '')];
-    return [...committedVersions(folder.replica, entry), { path: entry.path, pieces }];
+    return [
+      ...committedVersions(folder.replica, entry),
+      { node: entry.node, path: entry.path, pieces },
+    ];
   }
 
   private judge(file: CheckedFile, secret: LikelySecret | null): HeldPath | null {
@@ -136,7 +143,6 @@ export class ScanSecrets {
     const isMovedIn = secretAllowance(this.folder.replica, path) === 'moved in';
     const looksLike = secret.kind;
     if (allowedSecrets?.has(path) !== true && !(isMovedIn && under?.includes(path) === true)) {
-      if (secret.text !== undefined) this.refused.push(secret.text);
       return { ...heldPath('secret', path, this.advice(file, secret, isMovedIn)), looksLike };
     }
     onSecret?.({ path, looksLike });
@@ -157,10 +163,12 @@ export class ScanSecrets {
     const taking = say`${wn('commit', file, { force: true, ...(strong && { strong }) })} takes it, and every member can then read it; to take such files from now on: ${allowSecretsCommand(this.folder.replica, path)}`;
     if (entries.length === 0 || text === undefined)
       return { message: `looks like ${kind}`, repair: say`${taking}; ${TO_LEAVE_OUT}` };
-    return {
-      message: `its change looks like ${kind}, in line ${lineOfSecret(checked, text)}`,
-      repair: say`remove that from the file; or ${taking}`,
-    };
+    const place = placeOfSecret(checked, text);
+    const message = `its change looks like ${kind}${typeof place === 'number' ? `, in line ${place}` : ''}`;
+    if (place === 'binary') return { message, repair: taking };
+    // SQLite keeps the bytes of a deleted row.
+    const erasing = place === 'sqlite' ? ', and run VACUUM on it' : '';
+    return { message, repair: say`remove that from the file${erasing}; or ${taking}` };
   }
 
   /** The hint must then name a strong commit, or an ordinary one would ask for that in turn. */

@@ -2,20 +2,26 @@
  * The one check for secrets, which each new byte passes on its way into the history. It finds what a
  * change adds. `scanSecrets.ts` applies it to the files on disk, and `draftSecrets.ts` to all other changes.
  */
+import { lowerBound } from '../../core/collections.js';
 import { orNull, WnError } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { named, say, type UserText } from '../../core/phrase.js';
 import type { WorkDir } from '../../core/ports.js';
 import { maskSecrets } from '../../core/text/secretPatterns.js';
-import type { FoldedState } from '../../repo/past/api.js';
+import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
+import {
+  momentOfCommit,
+  momentWithout,
+  stateAtMomentSync,
+  type FoldedState,
+} from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isMedia } from './largeFiles.js';
 import { renderNode } from '../text/renderFile.js';
 import { allowSecretsCommand, secretAllowance, type CopySettings } from './allowedSecrets.js';
 import { encryptionTest, readEncryptedFiles } from './encryptedFiles.js';
 import { secretsIn, versionOnDisk, type CheckedFile, type LikelySecret } from './fileSecrets.js';
-import { refusedTest } from './refusedSecrets.js';
 
 export interface FoundSecret {
   readonly path: string;
@@ -23,8 +29,12 @@ export interface FoundSecret {
   readonly looksLike: string;
 }
 
+export interface EarlierVersion extends CheckedFile {
+  readonly node: NodeId;
+}
+
 /** Gives the committed versions of a file. It is called only if the new version has a secret. */
-export type EarlierVersions = () => readonly CheckedFile[];
+export type EarlierVersions = () => readonly EarlierVersion[];
 
 const NO_VERSIONS: EarlierVersions = () => [];
 
@@ -32,48 +42,69 @@ const NO_VERSIONS: EarlierVersions = () => [];
 const SEARCHED_FILES_MAX = 2_000;
 const SEARCHED_BYTES_MAX = 16 * 2 ** 20;
 
-/**
- * The secrets of the kinds that no earlier version has, so that a renewed key goes on syncing. Also
- * those that are `isRefused`, until a version has them.
- */
-export function secretsAddedTo(
-  file: CheckedFile,
-  earlier = NO_VERSIONS,
-  isRefused: (secret: string) => boolean = () => false,
-): readonly LikelySecret[] {
-  const found = secretsIn(file);
-  if (found.length === 0) return found;
-  const had = secretsOfVersions(earlier, file.isPrivate);
-  const kinds = new Set(had.map(({ kind }) => kind));
-  const texts = new Set(had.map(({ text }) => text));
-  return found.filter(
-    ({ kind, text }) =>
-      !kinds.has(kind) || (text !== undefined && !texts.has(text) && isRefused(text)),
-  );
+/** A secret that the history has, with a file that has it. */
+interface CommittedSecret extends LikelySecret {
+  readonly file: EarlierVersion;
 }
 
 /** A version that is damaged, or hasn't arrived, has none. */
 function secretsOfVersions(
-  versions: EarlierVersions,
+  versions: readonly EarlierVersion[],
   isPrivate?: boolean,
-): readonly LikelySecret[] {
-  return versions().flatMap((each) => orNull(() => secretsIn({ ...each, isPrivate }, 'all')) ?? []);
+): readonly CommittedSecret[] {
+  return versions.flatMap((version) => {
+    const file = { ...version, isPrivate };
+    return (orNull(() => secretsIn(file, 'all')) ?? []).map((secret) => ({ ...secret, file }));
+  });
+}
+
+/** What consent is given for. A name such as `.env` is let in once. */
+export const identityOf = ({ kind, text }: LikelySecret): string => text ?? kind;
+
+/** Whether a commit of this device has brought a secret into its file. */
+function isOwnSecret(replica: Replica, { file, text }: CommittedSecret): boolean {
+  const { history, strong, device } = replica;
+  const ordinary = Array.from(liveOpLocationsOnNode(replica, file.node), ({ ref, at }) => ({
+    author: history.log(ref.log)!.dev,
+    at,
+    commit: () => ref,
+  }));
+  const decided = Array.from(strong.history.commits({ node: file.node }), (entry) => ({
+    ...entry,
+    commit: () => strong.history.commit(entry.index),
+  }));
+  const all = [...ordinary, ...decided];
+  const own = all.filter(({ author }) => author === device).sort((a, b) => (a.at < b.at ? -1 : 1));
+  if (own.length === all.length) return true;
+  const lacksIt = (at: number, when: 'before' | 'after'): boolean => {
+    const commit = own[at]!.commit();
+    const after = momentOfCommit(replica, commit);
+    const state = stateAtMomentSync(
+      replica,
+      when === 'after' ? after : momentWithout(after, commit),
+    );
+    return secretsOfVersions(committedVersions(state, file), file.isPrivate).every(
+      (secret) => secret.text !== text,
+    );
+  };
+  const first = lowerBound(own.length, (at) => lacksIt(at, 'after'));
+  return first < own.length && lacksIt(first, 'before');
 }
 
 /** A file as the workspace has it now. Empty if its content isn't here. */
 export function committedVersions(
   state: FoldedState,
   { node, path }: { readonly node: NodeId; readonly path: string },
-): readonly CheckedFile[] {
+): readonly EarlierVersion[] {
   const shown = orNull(() => renderNode(state, node, path));
-  return shown?.type === 'file' ? [{ path, pieces: () => shown.pieces() }] : [];
+  return shown?.type === 'file' ? [{ node, path, pieces: () => shown.pieces() }] : [];
 }
 
 export interface CheckedCopy {
   readonly dir: WorkDir;
   readonly settings: CopySettings;
   /** Null for a folder that is no workspace. */
-  readonly committed: FoldedState | null;
+  readonly committed: Replica | null;
   /** The paths that change together. A secret may have come from one of them. */
   readonly changedPaths?: () => readonly string[];
   /** True if files are as Git stores them, except those that `rememberDecryptedFiles` has named. */
@@ -84,25 +115,50 @@ export interface CheckedCopy {
 export class SecretCheck {
   private filterOf: ReturnType<typeof encryptionTest> | undefined;
   private shared: ReadonlySet<string> = new Set();
-  private committedSecrets: ReadonlySet<string> | undefined;
-  private readonly wasRefused: ((secret: string) => boolean) | undefined;
+  private committedSecrets: ReadonlyMap<string, readonly CommittedSecret[]> | undefined;
 
-  constructor(private readonly copy: CheckedCopy) {
-    this.wasRefused = copy.settings.ports && refusedTest(copy.settings.ports.storage);
-  }
+  constructor(private readonly copy: CheckedCopy) {}
 
   /** Both `inContent` and `encryptedByGit`. */
   find(file: CheckedFile, earlier?: EarlierVersions): LikelySecret | null {
     return this.inContent(file, earlier) ?? this.encryptedByGit(file.path, earlier !== undefined);
   }
 
-  /** The first secret that the name or the content adds to the history. */
-  inContent(file: CheckedFile, earlier?: EarlierVersions): LikelySecret | null {
+  /**
+   * The first secret that the name or the content adds to the history. Consent is for one secret. So a
+   * new one passes only in the place of one that this device has committed, as a renewed key does.
+   */
+  inContent(file: CheckedFile, earlier = NO_VERSIONS): LikelySecret | null {
     if (this.isAllowed(file.path)) return null;
-    const added = secretsAddedTo(file, earlier, this.wasRefused);
-    const isNew = ({ text }: LikelySecret): boolean =>
-      text === undefined || !(this.committedSecrets ??= this.searchCommitted()).has(text);
-    return added.find(isNew) ?? null;
+    const found = secretsIn(file);
+    if (found.length === 0) return null;
+    const had = Map.groupBy(secretsOfVersions(earlier(), file.isPrivate), identityOf);
+    const added = found.filter((secret) => !had.has(identityOf(secret)));
+    for (const secret of found) had.delete(identityOf(secret));
+    const gone = [...had.values()].flatMap(([first]) => (first!.text === undefined ? [] : first!));
+    const goneByKind = Map.groupBy(gone, ({ kind }) => kind);
+    const passes = ({ kind, text }: LikelySecret): boolean => {
+      if (text === undefined) return false;
+      if (this.filesWith(text).length > 0) return true;
+      const candidates = goneByKind.get(kind) ?? [];
+      while (candidates.length > 0) if (this.isRenewable(candidates.pop()!)) return true;
+      return false;
+    };
+    return added.find((secret) => !passes(secret)) ?? null;
+  }
+
+  /** A copy of a colleague's sample doesn't become this device's secret. */
+  private isRenewable(secret: CommittedSecret): boolean {
+    const others = this.filesWith(secret.text!).filter(
+      ({ file }) => file.node !== secret.file.node,
+    );
+    return [secret, ...others].every((each) => isOwnSecret(this.copy.committed!, each));
+  }
+
+  private filesWith(secret: string): readonly CommittedSecret[] {
+    return (
+      (this.committedSecrets ??= Map.groupBy(this.searchCommitted(), identityOf)).get(secret) ?? []
+    );
   }
 
   /** Git keeps such a file encrypted, and `wn` would send its plain text. */
@@ -135,17 +191,16 @@ export class SecretCheck {
   }
 
   /** Every member has these already. So they may be copied, or moved to another file. */
-  private searchCommitted(): ReadonlySet<string> {
+  private *searchCommitted(): Generator<CommittedSecret> {
     const { committed, dir, changedPaths } = this.copy;
-    const texts = new Set<string>();
-    if (committed === null) return texts;
+    if (committed === null) return;
     const { view } = committed;
     const changed = (changedPaths?.() ?? []).flatMap((path) => view.entry(path) ?? []);
     let [files, bytes] = [0, 0];
     for (const entries of [changed, view.walk('')]) {
       for (const entry of entries) {
         const { path, type } = entry;
-        if (++files > SEARCHED_FILES_MAX || bytes > SEARCHED_BYTES_MAX) return texts;
+        if (++files > SEARCHED_FILES_MAX || bytes > SEARCHED_BYTES_MAX) return;
         const stat = type === 'file' && !isMedia(path) ? orNull(() => dir.stat(path)) : undefined;
         if (stat === undefined || (stat?.size ?? 0) > TEXT_BYTES_MAX) continue;
         bytes += stat?.size ?? 0;
@@ -153,11 +208,9 @@ export class SecretCheck {
         const isUnchanged = entries !== changed && stat !== null;
         if (isUnchanged && !orNull(() => secretsIn(versionOnDisk(dir, path, stat)).length))
           continue;
-        const versions = () => committedVersions(committed, entry);
-        for (const { text = '' } of secretsOfVersions(versions, stat?.isPrivate)) texts.add(text);
+        yield* secretsOfVersions(committedVersions(committed, entry), stat?.isPrivate);
       }
     }
-    return texts;
   }
 }
 

@@ -1,0 +1,76 @@
+/** Finds passwords without a prefix, in the kinds of files that are there to hold them. */
+import { PASSWORD_FILE, type SecretInText } from '../../core/text/secretPatterns.js';
+import { couldBeSecret, nameMarksSecret } from '../../core/text/secretValues.js';
+
+export const ENVIRONMENT_FILE = 'an environment file with secrets';
+
+export interface PasswordLine extends SecretInText {
+  /** True if the line may be harmless. It keeps the file out, until somebody has let that file in. */
+  readonly isDoubt?: boolean;
+}
+
+export type LineSearch = (text: string) => readonly PasswordLine[];
+
+const SAMPLE_NAME = /\b(?:example|sample|template|dist|tmpl|tpl|j2|jinja2?|erb)\b(?!.*\.local$)/i;
+const LOGINS_NAME = /^(?:[._]netrc|\.pgpass|\.git-credentials|sasl_passwd)$/i;
+
+/** By its ending, or by having none, as `credentials` and `.pypirc`. */
+const SETTINGS_NAME =
+  /^\.?[^.]+$|\.(?:cnf|conf|cfg|config|ini|nmconnection|properties|toml|ya?ml|json|secrets?|cred(?:ential)?s)(?:\.(?:bak|old|orig|local))?$/i;
+
+/** Null if no line counts in such a file. In settings, lines count only if other accounts can't read them. */
+export function lineSearchFor(name: string, isPrivate: boolean): LineSearch | null {
+  if (/^\.env(?:\.|$)|\.env$/i.test(name)) {
+    if (SAMPLE_NAME.test(name)) return null;
+    // Programs such as systemd keep ordinary settings in files such as `locale.env`.
+    return (text) => linesOfEnvironment(text, /^\.env/i.test(name));
+  }
+  if (LOGINS_NAME.test(name)) return linesOfLogins;
+  return isPrivate && SETTINGS_NAME.test(name) ? linesOfSettings : null;
+}
+
+function lineAt({ 0: line, index: start }: RegExpExecArray, kind: string): SecretInText {
+  return { kind, start, end: start + line.length };
+}
+
+function linesOfLogins(text: string): readonly PasswordLine[] {
+  return Array.from(text.matchAll(/^[ \t]*[^\s#].*/gm), (line) => lineAt(line, PASSWORD_FILE));
+}
+
+/** Also in a comment, where people keep their other password. */
+const ASSIGNMENT =
+  /^[ \t#]{0,40}(?:export )?([\w.-]{1,100})[ \t]{0,40}[=:][ \t]{0,40}(?:"([^"]*)"|'([^']*)'|(.*?)(?:(?<!\S)#|$))/;
+const PASSWORD_IN_URL = /:\/\/[^\s:/@]{0,60}:([^\s/@]{6,200})@/;
+const NUMBER = /^-?\d+(?:\.\d+)?$/;
+const PASSWORD_CHARS_MIN = 4;
+/** The judgement of a value takes quadratic time. */
+const JUDGED_CHARS_MAX = 1_000;
+
+function linesOfEnvironment(text: string, doubtsWords: boolean): readonly PasswordLine[] {
+  return [...text.matchAll(/^.*\S/gm)].flatMap((match) => {
+    const [, name = '', ...forms] = ASSIGNMENT.exec(match[0].slice(0, JUDGED_CHARS_MAX)) ?? [];
+    const value = forms.join('').trim();
+    const [isMarked, isLiteral] = [nameMarksSecret(name), couldBeSecret(value)];
+    const line = lineAt(match, ENVIRONMENT_FILE);
+    if (isMarked && isLiteral && value.length >= PASSWORD_CHARS_MIN) return line;
+    if (couldBeSecret(PASSWORD_IN_URL.exec(value)?.[1] ?? '')) return line;
+    const isHarmless = name !== '' && (!isLiteral || (!isMarked && NUMBER.test(value)));
+    return doubtsWords && !isHarmless && !/^\s*#/.test(match[0]) ? { ...line, isDoubt: true } : [];
+  });
+}
+
+/** A value that begins like a tag, an anchor or a list isn't literal. A password may have spaces. */
+const PASSWORD_LINE =
+  /^[ \t]{0,40}(?:export )?["']?[\w.-]{0,60}(?:passw(?:or)?d|passphrase|psk|secret|secret[_-]?(?:access[_-]?)?key|token|api[_-]?key)["']?[ \t]{0,40}[=:][ \t]{0,40}["']?(?![$<{%/~!&*[(])([^\s"',;]{4,1000})["']?[,;]?[ \t]*(?:#.*)?$|^[ \t]{0,40}(?:password|passphrase|psk)[ \t]{0,40}=[ \t]{0,40}["']?([^\s$<{%"'#][^"'\r\n]{7,1000})/gim;
+
+/** Values of `nsswitch.conf`, of a workflow's permissions and of schemas, and versions of packages. */
+const KEYWORD =
+  /^(?:files|compat|required|optional|read|write|string|latest|(?:workspace|catalog|npm):.*|[\^<>=v]{0,2}\d+(?:\.[\dx*]+){1,2}(?:-[\w.]+)?|\^\d+)$/i;
+
+function linesOfSettings(text: string): readonly PasswordLine[] {
+  return [...text.matchAll(PASSWORD_LINE)].flatMap((match) => {
+    const value = match[1] ?? match[2]!;
+    if (KEYWORD.test(value) || !couldBeSecret(value)) return [];
+    return lineAt(match, 'a private settings file with a password');
+  });
+}
