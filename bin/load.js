@@ -275,8 +275,7 @@ class Bundle {
 
 /**
  * The path of the user's cache, in the first folder that only this user can change, because whoever
- * writes the cache runs code as this user. Undefined if there is no such folder. Version 0.4.0 removes
- * all caches whose names don't begin with `wn-`.
+ * writes the cache runs code as this user. Undefined if there is no such folder.
  */
 function userCacheFile(bundle) {
   const name = (build) => `wn-${build}-${bundle.engineId}-${CACHE_NAME.slice('wn-'.length)}`;

@@ -64,7 +64,7 @@ export const TEXT_BYTES_MAX = 4 * MIB;
 export const SET_ELEMENTS_MAX = 20_000;
 export const FIELD_PATH_PARTS_MAX = 8;
 export const NEW_FILE_BYTES_MAX = 100_000_000;
-/** For all but photos and documents in a copy that 0.7.0 or an earlier version has made. */
+/** For all but photos and documents in a copy whose config lacks `takesLargeFiles`. */
 export const NEW_FILE_BYTES_MAX_IN_OLDER_COPY = 1 * MIB;
 /** Replaces both for automatic commits under the setting `up.allFiles`. */
 export const NEW_FILE_BYTES_MAX_WHEN_UP = 2_000_000_000;

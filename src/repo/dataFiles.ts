@@ -150,7 +150,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'content', purge: 'remove', damage: 'harmless' },
     {
-      'tree/commits-to-repeat.json': 'what 0.7 and 0.8 stored instead of pending commits',
+      'tree/commits-to-repeat.json': 'the former record of pending commits',
       'tree/refused-secrets.json': 'checksums of the secrets that 0.10.0 has left out',
       'damage/refused/': 'commits that were refused for their signature',
       'damage/files/': 'damaged files, until their content is back',

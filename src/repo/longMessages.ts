@@ -1,5 +1,5 @@
 /**
- * Repairs the commits that wn 0.4.0 and earlier signed with a message over the limit. Other devices
+ * Repairs stored commits that have a message over the limit. Other devices
  * refuse such a commit, and with it the rest of its log. Only the author's device reads it, so the
  * repair can repeat that part of the log under another name, as for a fork.
  */

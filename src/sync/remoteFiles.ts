@@ -29,7 +29,7 @@ export const REMOTE_STATE_EXTENSIONS = [
   'segments',
   /** The mount point and id of a storage's disk, unless that disk also holds the workspace. */
   'disk',
-  /** Only that mount point, from version 0.7. */
+  /** The former record, which has only that mount point. */
   'mounted',
   /** The time since which a storage has segments whose key this device lacks. */
   'locked',

@@ -1,8 +1,10 @@
 /**
  * Texts that one program sends and another one compares. They are part of the protocol: if one is
- * reworded, earlier releases no longer know the cause, and give up where they would have gone on.
+ * reworded, the other program no longer knows the cause, and gives up where it would have gone on.
  */
 import assert from 'node:assert/strict';
+import { UNKNOWN_CALL_TEXT } from '../../src/app/runnerHost/calls.js';
+import { DECIDE } from '../../src/tree/hold/heldFiles.js';
 import { DISK_FAILED_TEXT } from '../../src/consensus/driver/rpcMessages.js';
 import { refusedRecordsError } from '../../src/consensus/ledger/stagedAppend.js';
 import { BAD_SIGNATURE, FORK_REFUSAL } from '../../src/repo/history/transfer.js';
@@ -18,6 +20,10 @@ describe('the error texts that peers compare', () => {
     [refusal.noRoomThereText(true), 'the workspace has reached its quota there'],
     [refusal.INDEX_FAULT, 'its index was damaged'],
     [refusal.OF_STRONG_LOG, 'wn refused records of the strong log'],
+    [refusal.ANCHOR_REMOVED_TEXT, 'this anchor was removed from the workspace, and takes no commits'],
+    [refusal.NO_COMMON_VERSION_TEXT, 'no protocol version in common: '],
+    [UNKNOWN_CALL_TEXT, 'a call that this version doesn’t know'],
+    [DECIDE, 'decide in a copy that may write: wn conflicts '],
     [FORK_REFUSAL, 'it continues another history of its log than the one stored'],
     [BAD_SIGNATURE, 'its signature doesn’t match its content'],
   ])

@@ -80,15 +80,6 @@ describe('wn on a host', () => {
     }
   });
 
-  it('starts with the Node.js of 0.9 only if there is no newer one, and never for an upload', () => {
-    script('.wn-program/wn.cjs', '');
-    node('path', 'v20.20.2');
-    assert.equal(launch(), 'v20.20.2 ~/.wn-program/wn.cjs');
-    assert.equal(launch(['node', '-']), 'wn needs Node.js 26 or newer, but found only v20.20.2');
-    node('.nvm/versions/node/v26/bin', 'v26.0.0');
-    assert.equal(launch(), 'v26.0.0 ~/.wn-program/wn.cjs');
-  });
-
   it('is the one that was installed last, unless the user names one', () => {
     const [a, b] = ['.nvm/versions/node/a/bin', '.nvm/versions/node/b/bin'];
     node(a, 'v26.9.0');

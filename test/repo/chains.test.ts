@@ -54,10 +54,10 @@ async function reopenAsRemote(device: Device): Promise<void> {
 }
 
 /** Returns the bytes on the wire. */
-async function sync(near: Device, far: Device, versions?: number[]): Promise<number> {
+async function sync(near: Device, far: Device): Promise<number> {
   const stores = [new ReplicaStore(near.replica), new ReplicaStore(far.replica)] as const;
   const ports = { clock: near.clock, rng: new SimRng(near.random.fork()) };
-  const reports = await syncStores(...stores, 'sync', ports, { versions });
+  const reports = await syncStores(...stores, 'sync', ports);
   assert.deepEqual([reports.near.error, reports.far.error], [null, null]);
   await near.work.updateFiles();
   return reports.near.bytes;
@@ -147,23 +147,20 @@ describe('versions of a file', function () {
     assert.match(formatOf(ann), /\npacks chunks\n$/);
   });
 
-  it('travel as deltas, and raw to protocol 9 or a folder remote, until its own repack', async () => {
-    const world = await World.begin(4, 4);
-    const [ann, bea, cid, dan] = world.devices as [Device, Device, Device, Device];
+  it('travel as deltas, and raw to a folder remote, until its own repack', async () => {
+    const world = await World.begin(4, 3);
+    const [ann, bea, dan] = world.devices as [Device, Device, Device];
     const data = new Export(4, 400_000);
     const versions = await commitVersions(ann, data, 5);
     await reopenAsRemote(dan);
     assert.ok((await sync(bea, ann)) < 1.05 * storedBytes(ann));
-    assert.ok((await sync(cid, ann, [9])) > 5 * 350_000);
     await sync(dan, ann);
-    for (const device of [cid, dan]) {
-      assert.doesNotMatch(formatOf(device), /packs chunks/);
-      await device.reopen();
-      await repack(device.replica, 'arrived', (step) => device.replica.transact(step));
-      assert.ok(storedBytes(device) < 1.05 * storedBytes(ann), `${storedBytes(device)} bytes`);
-    }
+    assert.doesNotMatch(formatOf(dan), /packs chunks/);
+    await dan.reopen();
+    await repack(dan.replica, 'arrived', (step) => dan.replica.transact(step));
+    assert.ok(storedBytes(dan) < 1.05 * storedBytes(ann), `${storedBytes(dan)} bytes`);
     versions.push(await commit(ann, data.change()));
-    for (const device of [bea, cid, dan]) {
+    for (const device of [bea, dan]) {
       assert.ok((await sync(device, ann)) < 6_000);
       assertReadable(device, versions);
     }

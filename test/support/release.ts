@@ -6,6 +6,7 @@ import { ROOT } from './program.js';
 
 /** All releases, the newest first. Each name is a tag or a commit. `test/abi` has a repository of each. */
 export const RELEASES = [
+  '9fb5bb4ad',
   '4e447ed38',
   '52e20957',
   'dcc1802e',

@@ -153,23 +153,18 @@ describe('a session with much to send', () => {
 });
 
 describe('commits on the wire', () => {
-  it('are compressed from protocol 10 on, also those that leave before the answer', async () => {
-    for (const [versions, isSmall] of [
-      [[9], false],
-      [[9, 10], true],
-    ] as const) {
-      const [a, b] = pair();
-      a.deflate = b.deflate = nodeDeflate;
-      for (const size of [900_000, 60_000]) {
-        a.commit(new Uint8Array(size));
-        const [link, clock] = [linked(), new TestClock()];
-        const [near] = await Promise.all([
-          run(a, link.near, clock, { mode: 'push' }),
-          run(b, link.far, clock, { mode: 'answer', versions }),
-        ]);
-        assert.equal(near.bytes < size / 10, isSmall, `${near.bytes} bytes for ${size}`);
-        assert.deepEqual(b.contents(), a.contents());
-      }
+  it('are compressed, also those that leave before the answer', async () => {
+    const [a, b] = pair();
+    a.deflate = b.deflate = nodeDeflate;
+    for (const size of [900_000, 60_000]) {
+      a.commit(new Uint8Array(size));
+      const [link, clock] = [linked(), new TestClock()];
+      const [near] = await Promise.all([
+        run(a, link.near, clock, { mode: 'push' }),
+        run(b, link.far, clock, { mode: 'answer' }),
+      ]);
+      assert.ok(near.bytes < size / 10, `${near.bytes} bytes for ${size}`);
+      assert.deepEqual(b.contents(), a.contents());
     }
   });
 

@@ -166,7 +166,7 @@ describe('versions', () => {
 
   it('a caller below the oldest one is told to update, and this side notes which side is old', () => {
     const [a, b] = trio();
-    const { message, error } = refusalTo(b, helloOf(a, { versions: [1, 2, 3, 4, 5, 6, 7, 8] }));
+    const { message, error } = refusalTo(b, helloOf(a, { versions: [8, 9] }));
     assert.equal(message.code, 'version');
     assert.match(message.text, /^your wn is too old, .* your data is safe$/);
     assert.match(error.message, /^the other side runs a wn that is too old/);
@@ -175,7 +175,7 @@ describe('versions', () => {
   it('a peer that spoke a newer one before is not led back to an older one', async () => {
     const [a, b] = trio();
     edit(a, 1);
-    await exchange(a, b, 'sync', { versions: [9, 10] });
+    await exchange(a, b, 'sync', { versions: [10, 11] });
     a.commit();
     const session = new SyncSession({
       store: b,
@@ -185,13 +185,13 @@ describe('versions', () => {
       likely: null,
       helloSent: null,
       nonce: new Uint8Array(16),
-      versions: [9, 10],
+      versions: [10, 11],
       wantsBlobs: true,
       mayFollow: false,
     });
-    const last = session.handle({ on: 'frame', frame: helloOf(a, { versions: [9] }) }).at(-1);
+    const last = session.handle({ on: 'frame', frame: helloOf(a, { versions: [10] }) }).at(-1);
     assert.ok(last?.do === 'end');
-    assert.match(last.outcome.error?.message ?? '', /used 10 before/);
+    assert.match(last.outcome.error?.message ?? '', /used 11 before/);
   });
 
   it('a program that itself went back to an older version may still sync', async () => {

@@ -29,7 +29,7 @@ describe('tree/joinNotes', () => {
     it(`joins ${what}`, () => assert.equal(joined(first, second), lines(expected)));
   }
 
-  it('has each line of both once, and the first text in its order', () => {
+  it('has each line of both once, and the first text in its order', async () => {
     const text = fc
       .uniqueArray(fc.integer({ min: 0, max: 30 }))
       .map((numbers) => numbers.map((each) => (each % 4 === 0 ? '' : `- line ${each}`)));
@@ -41,6 +41,6 @@ describe('tree/joinNotes', () => {
         a.filter(Boolean),
       );
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 });

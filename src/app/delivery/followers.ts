@@ -2,7 +2,7 @@
  * Which copies follow a tag. Each says so once, in a commit that changes nothing, so that an anchor
  * knows all servers before any of them has called it (docs/design/reports.md).
  */
-import { concat, fromHex, toHex, utf8 } from '../../core/bytes.js';
+import { fromHex, toHex } from '../../core/bytes.js';
 import { getOrInsert } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { DeviceId, LogId } from '../../core/model/ids.js';
@@ -15,9 +15,8 @@ import { forgottenServers, type ForgottenServer } from '../../repo/tags/api.js';
 import { PLACE_BYTES, serverKey } from '../../sync/reports/format.js';
 import type { Repository } from '../workspace/repository.js';
 import { placeOf } from './place.js';
+import { markedSalt, saltAfterMark } from '../../core/model/saltMarks.js';
 
-/** Begins the salt of an announcement, and the place follows. No user's message can pass for one. */
-const SALT_MARK = utf8('serve');
 const FOLLOWS = 'follow the tag ';
 const FOLLOWS_NONE = 'follow no tag';
 
@@ -64,8 +63,9 @@ function scanLog({ history, fold }: Replica, log: LogId, last: number): FollowAn
     const isPlain = (at: number): boolean => commit.header.groups[at]?.form !== 'control';
     if (groups.some((group, at) => isPlain(at) && group?.ops.length !== 0)) break;
     for (const group of groups) {
-      if (group === null || SALT_MARK.some((byte, at) => group.salt[at] !== byte)) continue;
-      const place = toHex(group.salt.subarray(SALT_MARK.length, SALT_MARK.length + PLACE_BYTES));
+      const marked = group && saltAfterMark(group.salt, 'server');
+      if (!marked) continue;
+      const place = toHex(marked.subarray(0, PLACE_BYTES));
       const tag = group.msg?.startsWith(FOLLOWS) ? group.msg.slice(FOLLOWS.length) : null;
       // One log belongs to one copy, so a later announcement also ends those for other folders.
       const [later] = found;
@@ -119,7 +119,7 @@ export async function commitAnnouncement(
   { place, tag }: Pick<FollowAnnouncement, 'place' | 'tag'>,
 ): Promise<void> {
   const draft = await author.draft(tag === null ? FOLLOWS_NONE : FOLLOWS + tag);
-  draft.beginSaltWith(concat([SALT_MARK, fromHex(place)]));
+  draft.beginSaltWith(markedSalt('server', fromHex(place)));
   // Repeats the name. Every version allows a reader that op, and leaves it out of `HEAD`.
   draft.add({ op: 'device', name });
   author.commit(draft);

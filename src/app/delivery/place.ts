@@ -28,7 +28,7 @@ export function placeOf(repository: Repository): string {
   return getOrInsert(places, repository, () => placeOn(SYSTEM.machine.id(), repository));
 }
 
-/** Without a machine id, this is also the place that 0.6.0 gave the copy. */
+/** Stored announcements may have this place, which lacks the machine id. */
 export function placeOn(machineId: string | null, { location: { root } }: Repository): string {
   const path = tryOr(root, () => realpathSync.native(root));
   const text = machineId === null ? path : `${path}\0${machineId}`;

@@ -11,7 +11,7 @@ export function serverName({ device, deviceName }: NamedServer): string {
 
 /** Clones share the device, and a machine that is set up again may keep its name and place. */
 export function serverNameWithId(server: NamedServer): string {
-  const id = hash('wn/report-place/1', utf8(`${server.device} ${server.place ?? ''}`));
+  const id = hash('wn/report-place/1', utf8(`${server.device} ${server.place}`));
   return `${serverName(server)}@${toHex(id).slice(0, 8)}`;
 }
 

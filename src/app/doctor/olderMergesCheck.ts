@@ -19,13 +19,6 @@ import { listDevicesByTicket } from '../rights/devices.js';
 import type { Repository } from '../workspace/repository.js';
 import { warning, type Finding } from './finding.js';
 
-/** An older release reaches this copy only through a storage or a folder, so only its edits can tell. */
-const RULES_OF_RELEASE = new Map<string, number>([
-  ['0.6.0', MERGE_RULES.frontMatter],
-  ['0.7.0', MERGE_RULES.placed],
-  ['0.8.0', MERGE_RULES.answers],
-  ['0.9.0', MERGE_RULES.answers],
-]);
 const COMMITS_SEARCHED_MAX = 50;
 
 export function checkOlderMerges(
@@ -41,7 +34,8 @@ export function checkOlderMerges(
     if (self || runner || right?.valid !== true) return [];
     const probe = probes.find((each) => each.device && showDevice(each.device) === device);
     const program = probe?.program ?? version;
-    const rules = rulesOf(program, rulesOfLastEdit(replica, new Map(logsOf.get(device))));
+    const isNewer = (program ?? '').localeCompare(VERSION, 'en', { numeric: true }) > 0;
+    const rules = isNewer ? null : rulesOfLastEdit(replica, new Map(logsOf.get(device)));
     const paths = rules === null || rules >= NEWEST_MERGE_RULES ? [] : pathsBy(rules);
     if (paths.length === 0) return [];
     const who = deviceNameOrShortKey(device, name);
@@ -54,17 +48,7 @@ export function checkOlderMerges(
   });
 }
 
-/** Null if nothing says that the program is older than this one. */
-function rulesOf(program: string | undefined, ofLastEdit: number | null): number | null {
-  const ofRelease = RULES_OF_RELEASE.get(program ?? '');
-  if (ofRelease === undefined) {
-    const isNewer = (program ?? '').localeCompare(VERSION, 'en', { numeric: true }) > 0;
-    return isNewer ? null : ofLastEdit;
-  }
-  // A build from after a release has that release's version.
-  return program === VERSION ? ofLastEdit : Math.max(ofRelease, ofLastEdit ?? 0);
-}
-
+/** An older release reaches this copy only through a storage or a folder, so only its edits can tell. */
 function rulesOfLastEdit(replica: Replica, logs: ReturnType<typeof frontierNow>): number | null {
   let searched = 0;
   for (const ref of commitsNewestFirst(replica.history, logs)) {

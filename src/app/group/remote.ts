@@ -126,7 +126,7 @@ export class RemoteDecider implements Decider {
     return this.ask(options, (member, limits) => this.catchUpWith(member, limits));
   }
 
-  /** Sleeps a moment instead if the contact can't wait, as with an earlier version of wn. */
+  /** Sleeps a moment instead if the contact hangs up. */
   waitForEntry(after: number, options: WaitForEntryOptions): Promise<void> {
     const { timeoutMs, signal } = options;
     return this.ask(
@@ -143,7 +143,7 @@ export class RemoteDecider implements Decider {
     );
   }
 
-  /** An earlier version of wn hangs up, so only a contact without a leader makes it ask another. */
+  /** Only a contact without a leader makes it ask another. */
   waitInQueue(waiter: ClaimWaiter, options: WaitForEntryOptions): Promise<QueuePlace | null> {
     return this.ask({ ...options, timeoutMs: STRONG_TIMEOUT_MS }, (member, { hops }) =>
       member.waitInQueue(waiter, { ...options, hops }).catch((error: unknown) => {

@@ -62,7 +62,7 @@ export class VoterQueue implements QueueStore {
     return this.passOn(leader, waiter, options);
   }
 
-  /** Null also if the leader runs an earlier version of wn, which hangs up. */
+  /** Null also if the leader hangs up. */
   private async passOn(
     leader: Member,
     waiter: ClaimWaiter,

@@ -160,7 +160,7 @@ export function tagListing(replica: Replica, name: string | null): TagListing {
   return { items: listTags(replica).map((tag) => tagResult(replica, tag)) };
 }
 
-/** The fields of `Rollout` are absent if an earlier version has answered a job. */
+/** The fields of `Rollout` are absent until the servers' reports are read. */
 export interface TagDetails extends TagResult, Partial<Rollout> {
   /** Null if this copy can't compute the files. `problem` then says why. */
   readonly files: number | null;

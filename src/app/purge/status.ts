@@ -55,7 +55,7 @@ export interface PurgeStatus {
     readonly member?: string | null;
     readonly worknodes: number;
     readonly messages: number;
-    /** Of an earlier purge: the devices on which 0.9 has carried it out, and has kept ignored files. */
+    /** Of an earlier purge: the devices whose report doesn't say that ignored files are gone. */
     readonly uncheckedOn?: readonly string[];
   }[];
   /** The other devices that have or had a right. */

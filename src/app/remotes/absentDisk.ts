@@ -93,7 +93,7 @@ async function loadNotedDisk(
 ): Promise<NotedDisk | null> {
   const noted = await readJsonCache<NotedDisk>(storage, remoteStatePath(remote, 'disk'));
   if (noted !== null) return noted;
-  // Version 0.7 notes only the mount point. An empty note stands for the storage's own folder.
+  // A stored note may have only the mount point. An empty note stands for the storage's own folder.
   const point = await storage.read(remoteStatePath(remote, 'mounted'));
   return point && { path: bufferOf(point).toString() || folder, id: null, wasFilled: false };
 }

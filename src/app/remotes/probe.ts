@@ -43,7 +43,7 @@ interface ProbeAnswer {
   /** The files of a storage that devices have reported as damaged. */
   readonly damagedFiles?: number;
   readonly decisions?: StrongLogComparison;
-  /** Which of the given `chunks` it has. Version 0.9.0 gives no answers. */
+  /** Which of the given `chunks` it has. */
   readonly holdings?: Pick<HoldingsQuery, 'isKeeper' | 'answers'>;
 }
 

@@ -171,7 +171,7 @@ const CALLS = {
       ...{ place: COMMIT_PLACE, schema: SCHEMA },
       /** The last folder on the path that exists, and the number of missing ones below it. */
       ...{ parent: NODE_ID_CODEC, missing: uint('missing folders') },
-      /** Always 0. Fields are known by their position, and 0.9.0 expects these. */
+      /** Always 0. Fields are known by their position, so these must stay. */
       ...{ number: uint('number'), taken: uint('taken names') },
     }),
   ],

@@ -73,7 +73,7 @@ export function keygenCommands(file: string): readonly string[] {
   return existsSync(file) ? [] : [words.map(shellQuoteIfNeeded).join(' ')];
 }
 
-/** A copy of the script that has last succeeded at the host. Version 0.6.0 kept none. */
+/** A copy of the script that has last succeeded at the host. A stored key may lack it. */
 function receiptOf({ file }: RestrictedKey): string {
   return file.replace(/\.key$/, '.added');
 }

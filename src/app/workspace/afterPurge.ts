@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { STRONG_STAMP_AGE_MAX_MS } from '../../consensus/limits.js';
-import { startsWithBytes, utf8 } from '../../core/bytes.js';
+import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { hlcMs } from '../../core/model/hlc.js';
@@ -38,6 +38,7 @@ import {
   noteIgnoredFiles,
 } from './ignoredPurgedFiles.js';
 import { purgeLeftovers, type CopyWithPurges } from './purgeLeftovers.js';
+import { markedSalt, saltAfterMark, type SaltMark } from '../../core/model/saltMarks.js';
 
 interface PurgedCopy extends CopyWithPurges {
   readonly signer: () => Promise<Signer>;
@@ -47,14 +48,13 @@ const NOTICES = 'purges/notices';
 
 /**
  * `partly`: something is left that only the device's user can remove. `kept`: files stay that an order
- * keeps. `unchecked`: an earlier version has carried out the purge, and may have left ignored files.
+ * keeps. `unchecked`: the report doesn't say whether ignored files are left.
  */
 export type ErasureReport = 'erased' | 'partly' | 'kept' | 'unchecked';
 
-/** These begin the salt of a report, because earlier versions know a report only by its exact message. */
-const REPORT_MARKS: Readonly<Record<ErasureReport, string>> = {
-  erased: 'checkedfiles',
-  kept: 'checkedkeeps',
+const REPORT_MARKS: Readonly<Record<ErasureReport, SaltMark>> = {
+  erased: 'checkedErased',
+  kept: 'checkedKept',
   partly: 'checked',
   unchecked: 'checked',
 };
@@ -177,7 +177,7 @@ async function commitReport(
     const key = await signer();
     checkSignerOwnsCopy(replica, key);
     const draft = await replica.author.draft(reportMessage(order, report));
-    draft.beginSaltWith(utf8(REPORT_MARKS[report]));
+    draft.beginSaltWith(markedSalt(REPORT_MARKS[report]));
     draft.add({ op: 'format', version: FORMAT_WITH_PURGES });
     replica.author.commit(draft);
   } catch (error) {
@@ -203,7 +203,7 @@ export function erasureReportOf(
         (report) => group?.msg === reportMessage(order, report),
       );
       if (group == null || found === undefined) continue;
-      if (startsWithBytes(group.salt, utf8(REPORT_MARKS[found]))) return found;
+      if (saltAfterMark(group.salt, REPORT_MARKS[found])) return found;
       return found === 'kept' ? 'partly' : 'unchecked';
     }
   }

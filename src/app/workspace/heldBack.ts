@@ -91,7 +91,7 @@ export interface FailedCommit {
   readonly hint?: string;
 }
 
-/** The error of the last automatic commit, or null if one has worked since. 0.4.0 stored plain text. */
+/** The error of the last automatic commit, or null if one has worked since. The file may have plain text. */
 export function readFailedCommit(replica: Replica): FailedCommit | null {
   const bytes = replica.ports.storage.readSync(FAILED_PATH, 0, MESSAGE_BYTES_MAX);
   const text = bytes && Buffer.from(bytes).toString('utf8');

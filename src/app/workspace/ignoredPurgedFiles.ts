@@ -12,7 +12,7 @@ import { renderNode } from '../../tree/text/renderFile.js';
 import { statOf } from '../../tree/write/onDisk.js';
 
 const LIST = 'purges/ignored.json';
-/** Has the id of the newest purge whose ignored files were listed. 0.9 lists none. */
+/** Has the id of the newest purge whose ignored files were listed. */
 const CHECKED_PURGE = 'purges/checked';
 
 export interface CopyWithFolder {
@@ -42,12 +42,12 @@ export async function noteIgnoredFiles(
     ({ order }) => rules.get(order) !== 'keep' || order === newest?.id,
   );
   await writeJsonList(ports.storage, LIST, counted);
-  // Otherwise 0.9 has taken that purge's files out, and nobody knows which it has left.
+  // Otherwise that purge's files were taken out without a list, and nobody knows which are left.
   if (newest !== undefined && purges.all.indexOf(newest) >= purges.doneCount('files'))
     await ports.storage.replace(CHECKED_PURGE, utf8(newest.id));
 }
 
-/** False if 0.9 has carried out the newest purge in this copy's folder. */
+/** False if the newest purge was carried out in this folder without a list of ignored files. */
 export function knowsIgnoredFiles(replica: Replica): boolean {
   const { purges, ports } = replica;
   if (ports.isBare === true || purges.scope.nodes.size === 0 || purges.isDue('files')) return true;

@@ -63,7 +63,7 @@ interface PublishRecord extends OldFoldersRecord {
   readonly shown?: ShownState | undefined;
   /** For each link that this copy has published at, its `purges`. Absent in earlier versions. */
   readonly links?: Readonly<Record<string, number>>;
-  /** Absent if 0.9 has published the folder, which may then have links that lead outside. */
+  /** Without this, the published folder may have links that lead outside. */
   readonly hasCheckedLinks?: boolean;
 }
 

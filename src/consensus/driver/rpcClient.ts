@@ -79,13 +79,11 @@ export class RpcClient implements DeciderConnection {
     return (await this.call(call, 'reached', options.timeoutMs)).index;
   }
 
-  /** Earlier versions don't know this call, and hang up. */
   async waitForEntry(after: number, options: WaitForEntryOptions): Promise<void> {
     const { timeoutMs, hops } = options;
     await this.longCall({ ask: 'wait', timeoutMs, hops, index: after }, 'woken', options);
   }
 
-  /** Earlier versions don't know this call, and hang up. */
   async waitInQueue(waiter: ClaimWaiter, options: WaitForEntryOptions): Promise<QueuePlace | null> {
     const { timeoutMs, hops } = options;
     const call = { ask: 'queue', timeoutMs, hops, waiter } as const;

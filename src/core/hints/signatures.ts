@@ -13,7 +13,7 @@ export interface Signatures {
   'anchor owner': { args: [(Word | undefined)?]; switches: never; options: 'root' };
   'anchor remove': { args: [Word]; switches: 'yes'; options: 'root' };
   'anchor restored': { args: []; switches: never; options: 'root' };
-  'anchors add': { args: [Word]; switches: 'keep-founder' | 'force'; options: 'also' | 'timeout' };
+  'anchors add': { args: [Word]; switches: 'keep-founder'; options: 'also' | 'timeout' };
   'anchors recover': { args: []; switches: 'dry-run' | 'follow-storage'; options: 'key' | 'skip' | 'timeout' };
   'anchors remove': { args: [Word]; switches: 'keep-copy' | 'dry-run'; options: 'timeout' };
   'anchors status': { args: []; switches: 'check'; options: 'timeout' };
@@ -46,7 +46,7 @@ export interface Signatures {
   'doctor': { args: []; switches: 'all' | 'strict'; options: 'timeout' };
   'down': { args: [(Word | undefined)?]; switches: 'all'; options: never };
   'engine': { args: []; switches: 'stdio' | 'module'; options: 'listen' | 'http' };
-  'export git': { args: [Word]; switches: 'each'; options: never };
+  'export git': { args: [Word]; switches: never; options: never };
   'fsck': { args: []; switches: 'full' | 'repair' | 'accept-loss'; options: never };
   'gc': { args: []; switches: never; options: 'old-versions' };
   'help': { args: [...Word[]]; switches: 'all' | 'version'; options: never };
@@ -72,7 +72,7 @@ export interface Signatures {
   'log': { args: [...PathArgument[]]; switches: 'last-sync' | 'all-match' | 'invert-grep' | 'fixed-strings' | 'F' | 'ignore-case' | 'i' | 'reverse' | 'all' | 'patch' | 'p' | 'no-patch' | 's' | 'stat' | 'numstat' | 'shortstat' | 'name-only' | 'name-status' | 'null' | 'z' | 'ignore-all-space' | 'w' | 'ignore-space-change' | 'b' | 'ignore-space-at-eol' | 'word-diff' | 'color-words' | 'exact' | 'find-renames' | 'M' | 'oneline' | 'abbrev-commit' | 'decorate' | 'follow' | 'E' | 'each' | 'graph'; options: 'since' | 'until' | 'search' | 'S' | 'changed-lines' | 'G' | 'grep' | 'author' | 'limit' | 'n' | 'after' | 'max-count' | 'skip' | 'diff-filter' | 'unified' | 'U' | 'color' | 'format' | 'date' };
   'mcp': { args: []; switches: never; options: 'for' | 'timeout' };
   'member add': { args: [Word]; switches: 'ci' | 'yes' | 'y'; options: 'role' | 'act' | 'path' | 'expires' | 'key' | 'valid-for' | 'via' | 'out' | 'recovery-key' | 'timeout' };
-  'member init': { args: []; switches: 'dry-run' | 'yes' | 'y' | 'force'; options: 'name' | 'person' | 'leave-out' | 'recovery-key' | 'timeout' };
+  'member init': { args: []; switches: 'dry-run' | 'yes' | 'y'; options: 'name' | 'person' | 'leave-out' | 'recovery-key' | 'timeout' };
   'member invite': { args: [(Word | undefined)?]; switches: 'yes' | 'y'; options: 'key' | 'valid-for' | 'via' | 'out' | 'recovery-key' | 'timeout' };
   'member list': { args: [(Word | undefined)?]; switches: 'removed'; options: 'limit' | 'n' | 'after' };
   'member recovery-key': { args: []; switches: never; options: 'out' | 'key' | 'recovery-key' | 'timeout' };
@@ -121,7 +121,7 @@ export interface Signatures {
   'unbundle': { args: [Word]; switches: never; options: never };
   'undo': { args: [(Word | undefined)?]; switches: 'run' | 'keep' | 'if-head' | 'as-reset' | 'dry-run' | 'strong' | 'yes' | 'y'; options: 'author' | 'since' | 'until' | 'timeout' | 'token' };
   'up': { args: []; switches: 'foreground' | 'service'; options: 'listen' | 'warm' };
-  'upgrade-format': { args: []; switches: 'dry-run' | 'force'; options: never };
+  'upgrade-format': { args: []; switches: 'dry-run'; options: never };
   'verify': { args: [Word]; switches: never; options: 'workspace' | 'nonce' };
   'watch': { args: [...Word[]]; switches: 'once' | 'free'; options: 'since' | 'timeout' | 'exec' };
   'worker': { args: []; switches: 'once' | 'sandbox' | 'sandbox-network'; options: 'queue' | 'slots' | 'job' | 'idle-exit' | 'name' | 'for' | 'engine' | 'http' | 'timeout' };

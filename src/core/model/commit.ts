@@ -46,7 +46,7 @@ import {
 } from '../limits.js';
 import { decodeOp, encodeOp, isControlOp, type Op } from './op.js';
 
-/** Why a commit is refused that wn 0.4.0 or earlier has signed with too long a message. */
+/** Why a stored commit with too long a message is refused. */
 export const LONG_MESSAGE_REFUSAL = 'a message over its bound';
 
 export const HEADER_VERSION = 1;

@@ -7,8 +7,9 @@
  */
 import { fromHex, toHex } from '../bytes.js';
 import type { LogId, NodeId } from './ids.js';
+import { markedSalt, saltAfterMark } from './saltMarks.js';
 
-const KINDS = { dropped: 6, answered: 7 } as const;
+const KINDS = ['dropped', 'answered'] as const;
 const NODE_DIGITS = 14;
 const LOG_DIGITS = 8;
 const SEQ_DIGITS = 8;
@@ -17,7 +18,7 @@ const SEQ_DIGITS = 8;
 export type DropKey = string;
 
 export interface DropMark {
-  readonly kind: keyof typeof KINDS;
+  readonly kind: (typeof KINDS)[number];
   readonly key: DropKey;
 }
 
@@ -35,15 +36,15 @@ export function partsOfDropKey(key: DropKey) {
 }
 
 export function isDropMark(mark: { readonly kind: string }): mark is DropMark {
-  return mark.kind in KINDS;
+  return KINDS.some((kind) => kind === mark.kind);
 }
 
 export function dropMarkSalt({ kind, key }: DropMark): Uint8Array {
-  return Uint8Array.of(KINDS[kind], ...fromHex(key));
+  return markedSalt(kind, fromHex(key));
 }
 
 /** Null for a mark of another kind. */
 export function dropMarkOf(salt: Uint8Array): DropMark | null {
-  if (salt[0] !== KINDS.dropped && salt[0] !== KINDS.answered) return null;
-  return { kind: salt[0] === KINDS.dropped ? 'dropped' : 'answered', key: toHex(salt.subarray(1)) };
+  const kind = KINDS.find((each) => saltAfterMark(salt, each));
+  return kind === undefined ? null : { kind, key: toHex(salt.subarray(1)) };
 }

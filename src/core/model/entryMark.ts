@@ -6,9 +6,8 @@
  */
 import { markSaltsOf } from './claimMark.js';
 import type { Commit, OpGroup } from './commit.js';
+import { markedSalt, saltAfterMark } from './saltMarks.js';
 
-/** Claim marks have the kinds before this one. */
-const KIND = 4;
 const SALT_BYTES = 16;
 const NUMBER_BYTES = 5;
 
@@ -20,7 +19,7 @@ export interface EntryMark {
 
 export function entryMarkSalt({ index, recoveries }: EntryMark): Uint8Array {
   const salt = Buffer.alloc(SALT_BYTES);
-  salt[0] = KIND;
+  salt.set(markedSalt('entry'));
   salt.writeUIntBE(index, 1, NUMBER_BYTES);
   salt.writeUIntBE(recoveries, 1 + NUMBER_BYTES, NUMBER_BYTES);
   return Uint8Array.from(salt);
@@ -33,7 +32,7 @@ export function decodeEntryMark(salt: Uint8Array): EntryMark {
 }
 
 export function entryMarkOf(commit: Commit, groups: readonly (OpGroup | null)[]): EntryMark | null {
-  const salt = markSaltsOf(commit, groups).find(([kind]) => kind === KIND);
+  const salt = markSaltsOf(commit, groups).find((each) => saltAfterMark(each, 'entry'));
   return salt === undefined ? null : decodeEntryMark(salt);
 }
 

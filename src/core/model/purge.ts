@@ -3,7 +3,7 @@
  * stand-ins that replace groups of ops. A stand-in keeps everything that other files depend on: the
  * salt, and each op's kind, position and worknode.
  */
-import { equalBytes, fromHex, toHex, utf8 } from '../bytes.js';
+import { equalBytes, fromHex, toHex } from '../bytes.js';
 import { memoize } from '../collections.js';
 import {
   asBytes,
@@ -28,6 +28,7 @@ import { nodeId, type DeviceId, type NodeId } from './ids.js';
 import { isModifiedTimesOp } from './modifiedTimes.js';
 import { ATTRIBUTE, encodeOp, targetOf, type FieldPath, type Op } from './op.js';
 import { marksPlaceholderId, namePlaceholderId, type StrongEffect } from './strong.js';
+import { markedSalt } from './saltMarks.js';
 
 /** The most files and folders in one order, so that it fits into a request. */
 export const PURGE_NODES_MAX = 8_000;
@@ -63,15 +64,12 @@ export type PurgeTargets = Decoded<typeof PURGE_TARGETS_CODEC>;
 /** What an order does to the files that a `.wnignore` names. */
 export type IgnoredFilesRule = 'erase' | 'keep';
 
-/** These begin the salt, because 0.9 refuses an order with a further field. */
-const SALT_MARKS = { erase: 'eraseign', keep: 'keepsign' } as const;
-
 export function saltWithRule(salt: string, rule: IgnoredFilesRule): string {
-  const mark = toHex(utf8(SALT_MARKS[rule]));
+  const mark = toHex(markedSalt(rule));
   return mark + salt.slice(mark.length);
 }
 
-/** Null for an order of 0.9 or earlier, which keeps those files whether or not its author meant to. */
+/** Null for an order without a mark, which keeps those files whether or not its author meant to. */
 export function ignoredFilesRuleOf({ salt }: PurgeTargets): IgnoredFilesRule | null {
   return (['erase', 'keep'] as const).find((rule) => saltWithRule(salt, rule) === salt) ?? null;
 }

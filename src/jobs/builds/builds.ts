@@ -1,6 +1,6 @@
 /** What the history says about builds: which job has made a file, and which of two states is the later one. */
 import { getOrInsert } from '../../core/collections.js';
-import { concat, fromHex, startsWithBytes, toHex, utf8 } from '../../core/bytes.js';
+import { fromHex, toHex } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import {
   commitKey,
@@ -19,10 +19,10 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { isTagCommit, momentOfState } from '../../repo/tags/api.js';
 import { jobOfNode, readJobField, type LoadedJob } from '../client/load.js';
-import { RELEASE_SALT_MARK } from '../../tree/commit/exactFiles.js';
 import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { decodeStoredState } from '../client/storedState.js';
 import { momentsByNode } from '../../tree/paths/nodeMoments.js';
+import { markedSalt, saltAfterMark } from '../../core/model/saltMarks.js';
 
 /** The state of the workspace just after the job's outputs were committed. */
 export const BUILT_FIELD = 'built';
@@ -33,19 +33,18 @@ export interface BuildWrite {
   readonly job: string;
 }
 
-/** Begins the salt of each commit with a job's outputs. No message can pass for it, and no clearing ends it. */
-const SALT_MARK = utf8('outp');
 const JOB_DIGITS = 12;
 
+/** No message can pass for this mark, and no clearing ends it. */
 export function saltOfOutputs(job: NodeId): Uint8Array {
-  return concat([SALT_MARK, fromHex(job.slice(0, JOB_DIGITS))]);
+  return markedSalt('outputs', fromHex(job.slice(0, JOB_DIGITS)));
 }
 
 /** Null unless a job has made the commit. */
 function writeIn({ history, fold }: Replica, ref: CommitRef): BuildWrite | null {
   const groups = fold.groups.of(history.commit(ref));
-  const salt = groups.find((group) => group && startsWithBytes(group.salt, SALT_MARK))?.salt;
-  return salt ? { job: toHex(salt.subarray(SALT_MARK.length)).slice(0, JOB_DIGITS) } : null;
+  const marked = groups.map((group) => group && saltAfterMark(group.salt, 'outputs')).find(Boolean);
+  return marked ? { job: toHex(marked).slice(0, JOB_DIGITS) } : null;
 }
 
 /** A release has no job, since it may ship any folder. */
@@ -53,7 +52,7 @@ type Builder = BuildWrite | 'release';
 
 function builderOf(replica: Replica, ref: CommitRef): Builder | null {
   const groups = replica.fold.groups.of(replica.history.commit(ref));
-  const isRelease = groups.some((group) => group && startsWithBytes(group.salt, RELEASE_SALT_MARK));
+  const isRelease = groups.some((group) => group && saltAfterMark(group.salt, 'release'));
   return isRelease ? 'release' : writeIn(replica, ref);
 }
 
@@ -116,7 +115,7 @@ export function stateWithBuild(replica: Replica, { node, job, decidedAt }: Loade
   const state = readJobField(replica, node, BUILT_FIELD);
   if (typeof state === 'string')
     return momentOfState(replica, decodeStoredState({ state }), `the build of ${job.name}`);
-  // A worker with 0.8.0 notes no state, but its result rests on its commit.
+  // A stored job may have no state, but its result rests on its commit.
   const { index, hlc } = replica.strong.history.commit(decidedAt ?? 0);
   return momentOfCommit(replica, { index, hlc });
 }

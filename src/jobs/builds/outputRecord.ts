@@ -86,7 +86,7 @@ interface LeftField {
   readonly record: NodeId | undefined;
 }
 
-/** Null if the last attempt has recorded nothing, as on a worker with 0.9.0. */
+/** Null if the last attempt has recorded nothing. */
 export function leftFieldOf(replica: Replica, { node, job }: LoadedJob): LeftField | null {
   const value = readJobField(replica, node, LEFT_FIELD);
   const [, attempt, count, record] =

@@ -13,6 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import { textOps } from '../../tree/text/textOps.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { JOB_EXTENSION, readJobField, type LoadedJob } from './load.js';
+import { markedSalt } from '../../core/model/saltMarks.js';
 
 export function outputPath(name: string, attempt: number): string {
   return `${JOBS_FOLDER}/${name}.${attempt}.txt`;
@@ -32,7 +33,7 @@ const SUFFIX_CHARS = 10;
 
 /** Begins the salt of the commit that creates the file, whose worker may not know of a job with the same name. */
 function saltOfPrinted({ id }: Job): Uint8Array {
-  return utf8(`>${id.slice(0, 7)}`);
+  return markedSalt('printed', utf8(id.slice(0, 7)));
 }
 
 function sharesItsName({ view }: Replica, job: Job): boolean {
@@ -55,8 +56,8 @@ function findOutput(replica: Replica, job: Job, attempt: number): NodeId | undef
   };
   return (
     files.find((node) => isMarked(node, saltOfPrinted(job))) ??
-    // A worker with 0.9.0 makes no mark.
-    files.find((node) => job.name === plain && !isMarked(node, utf8('>')))
+    // A stored file may have no mark.
+    files.find((node) => job.name === plain && !isMarked(node, markedSalt('printed')))
   );
 }
 

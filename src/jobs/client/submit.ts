@@ -151,8 +151,8 @@ export function commandJobSpec(
   const settings = givenSettings(replica, flags);
   if (at === null) return new Map<string, Value>([['command', command], ...settings]);
   refuseClearedBuilds(replica, flags);
-  // 0.7.0 ignores unknown keys. With `command`, its workers would run the job in their own folder.
-  // In the same way, those of 0.8.0 would run `exec` without the outputs of the jobs before it.
+  // Workers ignore unknown keys. So each kind of job has its own key, and no worker runs a job
+  // of a kind that it doesn't know in the wrong folder, or without the outputs of earlier jobs.
   const after = dependenciesOf(replica, flags);
   const getsOutputs = [...predecessorsOf(replica, after).values()].some(hasOutputs);
   return new Map<string, Value>([

@@ -117,7 +117,6 @@ export class LeaderConnection {
         const has = (say: ToWorker['say']): boolean => messages.some((one) => one.say === say);
         // A full worker needs fewer pings if its renewals notice as soon that the leader is gone.
         const needsFewer = this.wanted === 0 && this.lastTimeoutMs <= PING_MS;
-        // Leaders of earlier versions send their status only after a ping.
         if (has('answers') && has('status')) sparedPings = needsFewer ? 2 : 1;
         if (messages.some((one) => !('call' in one) && one.say !== 'status')) this.onNews();
       }

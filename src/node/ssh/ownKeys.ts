@@ -23,7 +23,7 @@ export interface RestrictedKey {
   readonly file: string;
   /** The start of its line in `authorized_keys` (sshd(8)). */
   readonly options: string;
-  /** The options that 0.6.0 wrote. The file is named by their hash, so they must never change. */
+  /** The options of the first stored keys. The file is named by their hash, so they must never change. */
   readonly formerOptions: string;
   /** The folder that it syncs at the host. Null for a jump host. */
   readonly path: string | null;

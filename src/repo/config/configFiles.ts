@@ -46,7 +46,7 @@ export interface Config {
   readonly remotes: readonly Remote[];
   readonly settings: Readonly<Record<string, string | number | boolean>>;
   /**
-   * Absent in a copy that 0.7.0 or an earlier version has made. Such a copy keeps its low limit for
+   * A stored config may lack it. Such a copy keeps its low limit for
    * new files, because a file that the limit has kept out so far may be a private dump. A stored
    * setting wouldn't do: it would count as the user's own limit, and lower that of `wn up`. If an older
    * version rewrites the file, the mark is lost, and the copy has the low limit.

@@ -107,7 +107,7 @@ export const SETTINGS = {
   ),
   'commit.newFileBytesMax': spec(
     NEW_FILE_BYTES_MAX,
-    'wn commit leaves out larger new files unless you add --force. In a copy that 0.7.0 or older has made, the default is 1 MiB.',
+    'wn commit leaves out larger new files unless you add --force. An upgraded copy may have the default 1 MiB.',
     size,
   ),
   'commit.newMediaBytesMax': spec(
@@ -185,7 +185,7 @@ export const SETTINGS = {
   ),
   'links.outside': spec(
     'skip',
-    'Whether this copy commits and writes links that lead out of the workspace. Before you keep them, upgrade all copies to 0.9.',
+    'Whether this copy commits and writes links that lead out of the workspace.',
     oneOf('skip', 'keep'),
   ),
   'notify.desktop': spec(

@@ -19,6 +19,7 @@ import type { BaseRef, LogPosition, Op } from '../../core/model/op.js';
 import { fieldTypeByNumber } from '../../crdt/registry.js';
 import type { CommitRef, History } from '../history/history.js';
 import { newestOpRefsOfNode } from '../index/touches.js';
+import { markedSalt, saltAfterMark } from '../../core/model/saltMarks.js';
 
 /** The repetition of one log's commits, from `seq` on. */
 interface LogRepeat extends CommitRef {
@@ -36,15 +37,14 @@ export interface LogMove extends LogRepeat {
   readonly endSignature: Uint8Array | null;
 }
 
-/** Groups without ops carry `endSignature` in their salts, after this byte. */
-const MOVE_MARK = 5;
+/** Groups without ops carry `endSignature` in their salts. */
 const BYTES_PER_MARK = 15;
 const MARKS = 5;
 const SIGNATURE_BYTES = 64;
 
 function moveMarks(signature: Uint8Array): Parameters<typeof makeCommit>[1] {
   return Array.from({ length: MARKS }, (_, at) => {
-    const salt = new Uint8Array(1 + BYTES_PER_MARK).fill(MOVE_MARK, 0, 1);
+    const salt = markedSalt('move', new Uint8Array(BYTES_PER_MARK));
     salt.set(signature.subarray(at * BYTES_PER_MARK, (at + 1) * BYTES_PER_MARK), 1);
     const bytes = encodeGroup({ salt, scope: null, msg: null, ops: [] });
     return { bytes, ops: 0, form: 'control' };
@@ -55,7 +55,7 @@ function moveMarks(signature: Uint8Array): Parameters<typeof makeCommit>[1] {
 export function declaredMove({ log, seq }: CommitRef, { header, groups }: Commit): LogMove {
   const parts = groups.slice(-MARKS).flatMap((bytes) => {
     const salt = bytes && decodeGroup(bytes).salt;
-    return salt?.[0] === MOVE_MARK ? [salt.subarray(1)] : [];
+    return (salt && saltAfterMark(salt, 'move')) ?? [];
   });
   const endSignature = parts.length === MARKS ? concat(parts).subarray(0, SIGNATURE_BYTES) : null;
   return { log, seq, epoch: header.epoch, into: logId(header.dev, header.epoch), endSignature };

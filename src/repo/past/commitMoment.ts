@@ -3,8 +3,8 @@
  * same on every copy, whatever arrives later. A time can't do that, because older work may be on its way.
  *
  * An ordinary commit names its commits by its deps, and its entries by an entry mark. A strong commit
- * has the entries before it, and the commits that they have handed in. Versions before 0.3 wrote neither
- * marks nor bases, so for their data the time has to decide.
+ * has the entries before it, and the commits that they have handed in. For stored commits with neither
+ * marks nor bases, the time has to decide.
  */
 import { lowerBound } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';

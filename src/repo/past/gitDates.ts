@@ -4,7 +4,7 @@
  *
  *   salt = "gitd" ‖ seconds since 1970 (5, big-endian) ‖ zone in quarter hours (1, signed) ‖ random (6)
  */
-import { startsWithBytes, utf8 } from '../../core/bytes.js';
+import { startsWithBytes } from '../../core/bytes.js';
 import { RecentCache } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { decodeGroupSalt, type Commit } from '../../core/model/commit.js';
@@ -13,6 +13,7 @@ import type { CommitId, LogId } from '../../core/model/ids.js';
 import { commitOfStamp, frontierAtTime, type Frontier } from '../history/frontier.js';
 import type { CommitRef } from '../history/history.js';
 import type { ReplicaState } from '../replicaState.js';
+import { markedSalt } from '../../core/model/saltMarks.js';
 
 export interface GitDate {
   readonly seconds: number;
@@ -21,7 +22,7 @@ export interface GitDate {
 }
 
 /** Also begins the salt of the genesis commit, so that other workspaces read no commit for a date. */
-export const IMPORT_MARK = utf8('gitd');
+export const IMPORT_MARK = markedSalt('gitDate');
 const SECONDS_BYTES = 5;
 const ZONE_AT = IMPORT_MARK.length + SECONDS_BYTES;
 const ZONE_STEP_MINUTES = 15;

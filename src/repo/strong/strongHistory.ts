@@ -190,7 +190,7 @@ export class StrongHistory {
     return later === undefined ? Infinity : decodeSeq(later[1]) - 1;
   }
 
-  /** The last strong commit up to an entry that has no basis, as before version 0.3; 0 if none. */
+  /** The last strong commit up to an entry that has no basis; 0 if none. */
   lastCommitWithoutBasis(upTo: number): number {
     const found = this.tables.floor(key.table('withoutBasis'), key.withoutBasis(upTo));
     return found === undefined ? 0 : seqOfKey(found[0]);

@@ -1,6 +1,6 @@
 /**
  * How a state with parts is stored (`docs/design/tags.md`): as one head that no copy has, with the parts
- * as its salt. So 0.9.0 sees the move, passes the state on unchanged, and never computes files for it.
+ * as its salt. So a reader that knows no parts passes the state on, and never computes files for it.
  */
 import { toHex } from '../../core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';

@@ -73,13 +73,13 @@ const FIELDS = {
   serves: nullable(hex('state')),
   /** The releases that it took, or that its hooks refused. Newest first. */
   tried: list('tried releases', TRIED, TRIED_RELEASES_MAX),
-  /** Present if it has taken the move, but a file was changed there. 0.8.0 ignores it. */
+  /** Present if it has taken the move, but a file was changed there. */
   differs: optional(flag),
 };
 const BODY = record('report', FIELDS);
 
 export interface ServerReport extends Decoded<typeof BODY> {
-  /** Follows `differs`. Absent for a server with 0.9.0, which can't show a release that has parts. */
+  /** Follows `differs`. Always sent, because a pipeline may refuse to release to a server without it. */
   readonly readsParts?: true;
 }
 

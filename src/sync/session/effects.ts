@@ -143,7 +143,7 @@ export interface SyncOutcome extends SentCommits {
   readonly rejected: readonly RejectedRun[];
   /** Sent commits that the peer refused, as far as it named them. */
   readonly rejectedByPeer: readonly RejectedRun[];
-  /** Set if the peer is a storage or an anchor. Version 0.9.0 says so only once it is asked for chunks. */
+  /** Set if the peer is a storage or an anchor. */
   readonly keepsAllVersions?: true;
   /** Chunks that the peer wants, and that this side doesn't hold either. At most some thousand. */
   readonly peerLacksChunks?: readonly string[];

@@ -5,7 +5,7 @@
  *   anchor   KEEPS END        HELD…
  *   device             HOLDS…       WANT…
  *
- * Version 0.9.0 can't answer. It sends no KEEPS before its END, so it gets no question.
+ * Only a peer that has sent KEEPS before its END gets questions.
  */
 import { slicesOf } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';

@@ -43,7 +43,7 @@ const PEER_TOO_OLD = 'peer_too_old';
 /** The peer prints this after "the other side ended the session", and adds a hint of its own. */
 const TOO_OLD_TEXT_FOR_PEER = 'your wn is too old, so update it on your machine; your data is safe';
 /** Every release refuses with these words, followed by its versions of the protocol. */
-const NO_COMMON_VERSION_TEXT = 'no protocol version in common: ';
+export const NO_COMMON_VERSION_TEXT = 'no protocol version in common: ';
 
 /** For a peer that lacks the oldest protocol of this program, or the mode of a call. */
 export function peerTooOldError(

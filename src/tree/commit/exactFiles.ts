@@ -2,7 +2,6 @@
  * Commits given files without a scan, so no ignore rule or guard applies, and the copy needs no files
  * on disk. The caller has checked new ones for secrets. Contents are stored whole: a merge of two builds would be neither of them.
  */
-import { utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type NodeType, type Op } from '../../core/model/op.js';
 import { commandName } from '../../core/hints/commandName.js';
@@ -21,9 +20,7 @@ import { renderNode } from '../text/renderFile.js';
 import { fileFactsOf, type FileFacts } from '../text/taggedFiles.js';
 import { deleteOps, foldersFor } from './edit.js';
 import type { CommitOutcome, WorkCopy } from './workCopy.js';
-
-/** Begins the salt of these commits, so that a job can tell a released build from a person's edit. */
-export const RELEASE_SALT_MARK = utf8('rels');
+import { markedSalt } from '../../core/model/saltMarks.js';
 
 export interface ExactFile extends FileFacts {
   /** Returns the value of the body, and stores its blob if it needs one. Absent for a folder. */
@@ -114,7 +111,8 @@ export async function commitExactFiles(
     await replica.flush(null);
   }, work.lockTimeoutMs);
   return work.change(message, (draft) => {
-    draft.beginSaltWith(RELEASE_SALT_MARK);
+    // So that a job can tell a released build from a person's edit.
+    draft.beginSaltWith(markedSalt('release'));
     draft.takesSecrets = true;
     const writer = new ExactWriter(work, draft);
     for (const path of paths) writer.write(path, wanted.get(path), bodies.get(path));

@@ -1,4 +1,4 @@
-/** Reads what 0.7 and 0.8 have stored about strong commits that lost a race, as pending commits. */
+/** Reads the former record of strong commits that lost a race, as pending commits. */
 import { decodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { orNull } from '../../core/errors.js';
 import { matchesPathFilter } from '../paths/names.js';
@@ -10,7 +10,7 @@ import { addPendingCommit, type NamedFile, type PendingCommit } from '../race/pe
 const STORED_AT = 'tree/commits-to-repeat.json';
 
 interface LostCommit extends Pick<PendingCommit, 'message' | 'under' | 'expect' | 'token'> {
-  /** Absent in 0.7. */
+  /** Absent in the oldest records. */
   readonly files?: readonly NamedFile[];
   /** Each is a worknode with the hash that its disputed edit began from, or the path of a new file. */
   readonly edits: readonly string[];

@@ -13,7 +13,7 @@ const RECORD_MARK = 'wn-deploy: ';
 
 /** The file whose claim gives a job its turn. */
 export const LOCK_FILE = 'deploy.md';
-/** No build can go there. With '', an undo by 0.9.0 would take the whole workspace back. */
+/** No build can go there. Stored hot fixes have it as their folder, since '' is the whole workspace. */
 export const NO_FOLDER = LOCK_FILE;
 
 interface RecordOfRun {

@@ -103,7 +103,7 @@ function heldForDisputes(replica: Replica, state: TreeState, owner: CopyOwner): 
   };
 }
 
-const DECIDE = 'decide in a copy that may write: wn conflicts ';
+export const DECIDE = 'decide in a copy that may write: wn conflicts ';
 
 /**
  * Reads the reason that another copy gives for an unwritten file; the protocol has only this text.

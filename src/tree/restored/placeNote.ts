@@ -25,7 +25,7 @@ const RESTORED = 'restored';
 
 interface PlaceNote {
   readonly witness: number | string;
-  /** See `lastBackdatedMs`. Absent in the notes of 0.6.0. */
+  /** See `lastBackdatedMs`. A stored note may lack it. */
   readonly backdatedMs?: number;
 }
 

@@ -13,7 +13,7 @@ import { joinPath, parentPath } from '../paths/names.js';
 
 const OWNERS = 'tree/owners.json';
 
-/** Versions up to 0.9.0 store no `More`. */
+/** A stored row may lack `More`. */
 type Owned = readonly [uid: number, gid: number, mode: number, inode?: number, more?: More];
 
 interface More {

@@ -182,7 +182,7 @@ async function notePrivateBits({ replica, dir, state }: TrackedFolder): Promise<
 const GROUP_UMASK = 0o027;
 
 /**
- * Versions up to 0.9.0 have recorded 640 like 644, and have stored neither access lists nor the umask.
+ * A copy without a stored umask has recorded 640 like 644, and has no record of access lists.
  * If such a mode counted as a `chmod`, an upgrade would close files that services elsewhere read.
  */
 async function noteClosedModes(places: TrackedFolder): Promise<void> {

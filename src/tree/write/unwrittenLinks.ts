@@ -57,7 +57,7 @@ export function originalOfTwin(state: FoldedState, link: Link): ViewEntry | null
 
 /**
  * Null for what belongs on disk. So does an outside link that `known` has there already, because the
- * user has made or allowed it. But 0.9 wrote other devices' links with `..` after a name unasked.
+ * user has made or allowed it. But other devices' links with `..` after a name may be on disk unasked.
  */
 export function whyLinkIsUnwritten(
   state: FoldedState & Partial<Pick<Replica, 'author'>>,
@@ -76,7 +76,7 @@ export function whyLinkIsUnwritten(
   return isThere && (isOwn || !goesUpAfterName(target)) ? null : 'outside';
 }
 
-/** Once for each index, has the next update judge all links on disk, since 0.9 allowed more of them. */
+/** Once for each index, has the next update judge all links on disk, which may be from before today's rule. */
 export async function markLinksOnce(replica: Replica, { entries }: TreeState): Promise<void> {
   const note = replica.note(CHECKED_NOTE);
   if (note.number() !== null) return;

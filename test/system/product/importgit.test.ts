@@ -72,8 +72,7 @@ describe('a Git repository', () => {
       await desk.ok('commit');
       expected.push(desk.files().join('\n'));
     }
-    // Scripts for 0.9.0 pass this flag.
-    await desk.ok('export', 'git', out, '--each');
+    await desk.ok('export', 'git', out);
     const commits = git(out, 'rev-list', '--reverse', 'HEAD').trim().split('\n');
     const files = commits.map((id) => git(out, 'ls-tree', '-r', '--name-only', id).trim());
     assert.deepEqual(files, expected);

@@ -140,7 +140,7 @@ describe('what a purge leaves in a copy', () => {
     }));
 
   it('is in doubt after the report of an earlier version', async () => {
-    const pattern = 'draft.beginSaltWith(utf8(REPORT_MARKS[report]));';
+    const pattern = 'draft.beginSaltWith(markedSalt(REPORT_MARKS[report]));';
     const file = 'app/workspace/afterPurge.ts';
     const world = (await loadWorld({ file, pattern, replacement: '' }))();
     try {

@@ -93,7 +93,7 @@ export function moveAsEdit({ set, seen }: CardMove, earlier: readonly PendingEdi
   return { version: encodeEditVersion(version), set };
 }
 
-/** Version 0.2 stored a card's edits all with the same version, and rebased them while it sent them. */
+/** A stored queue may have a card's edits all with the same version, to be rebased when they are sent. */
 export function upgradedEdit(old: PendingEdit, earlier: readonly PendingEdit[]): PendingEdit {
   const own = earlier.filter(({ card }) => card === old.card);
   const { edit } = old;
