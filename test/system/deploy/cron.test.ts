@@ -9,7 +9,9 @@ import { PRODUCT_TEST_MS } from '../../support/device.js';
 
 const TEXT = readFileSync(join(ROOT, 'deploy/cron/wn-jobs'), 'utf8');
 /** The commands behind five times and the user. */
-const COMMANDS = [...TEXT.matchAll(/^(?:[\d*]+ ){5}wn (.*)$/gm)].map(([, command = '']) => command);
+const COMMANDS = [...TEXT.matchAll(/^(?:[\d*]+ ){5}wn-worker (.*)$/gm)].map(
+  ([, command = '']) => command,
+);
 
 describe('deploy/cron', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -24,8 +26,10 @@ describe('deploy/cron', function () {
       // Otherwise midnight may pass between the two submissions.
       writeFileSync(join(bin, 'date'), '#!/bin/sh\nexec /bin/date -d @0 "$@"\n', { mode: 0o755 });
       const settings = TEXT.replaceAll('/var/lib/wn-worker', desk.home).matchAll(/^(\w+)=(.*)$/gm);
+      const users = readFileSync(join(ROOT, 'deploy/systemd/wn.sysusers'), 'utf8');
+      const [, home = ''] = /^u wn-worker .* (\S+)$/m.exec(users) ?? [];
       const env = {
-        HOME: join(desk.root, 'missing'),
+        HOME: home.replace('/var/lib/wn-worker', desk.home),
         ...Object.fromEntries([...settings].map(([, name, value]) => [name, value])),
         PATH: `${bin}:${dirname(process.execPath)}:/usr/bin:/bin`,
       };

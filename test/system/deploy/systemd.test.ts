@@ -151,6 +151,16 @@ describe('the lines of deploy/systemd', () => {
       assert.doesNotMatch(read(name), /^(RestrictSUIDSGID|DynamicUser)=/m, name);
   });
 
+  it('give the workers and their engine a user that no other unit has', () => {
+    const services = units().filter((name) => name.endsWith('.service'));
+    const byUser = Object.groupBy(services, (name) => /^User=(.*)$/m.exec(read(name))![1]!);
+    assert.deepEqual(byUser['wn-worker'], [
+      'wn-engine.service',
+      SANDBOX_UNIT,
+      'wn-worker@.service',
+    ]);
+  });
+
   it('are what wn takes, as a user that is made', async () => {
     const users = read('wn.sysusers');
     for (const name of units().filter((each) => each.endsWith('.service'))) {

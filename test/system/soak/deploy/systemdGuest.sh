@@ -46,7 +46,8 @@ start_servers() {
   install -D -m 644 /opt/units/wn.sysusers /etc/sysusers.d/wn.conf
   systemd-sysusers
   cp /opt/units/*.{service,timer} $UNITS
-  install -d -o wn -g wn -m 700 /var/lib/wn-{anchor,sync,worker} /srv/{notes,jobs}
+  install -d -o wn -g wn -m 700 /var/lib/wn-{anchor,sync} /srv/notes
+  install -d -o wn-worker -g wn-worker -m 700 /var/lib/wn-worker /srv/jobs
   echo '{"address": "127.0.0.1:5000"}' | as wn tee /var/lib/wn-anchor/anchor.json
   # The relay's unit as it was copied from earlier versions, which can't list network interfaces.
   sed 's/ AF_NETLINK$//; s/:5100/:5200/; s/wn-relay$/old-relay/' \
@@ -98,7 +99,7 @@ END
 
 start_copies() {
   sudo -u wn WN_HOME=/var/lib/wn-sync wn join - /srv/notes --config receive.conflicts=hold </home/ann/sync.ticket
-  sudo -u wn WN_HOME=/var/lib/wn-worker wn join - /srv/jobs </home/ann/jobs.ticket
+  sudo -u wn-worker WN_HOME=/var/lib/wn-worker wn join - /srv/jobs </home/ann/jobs.ticket
   systemctl enable --now wn-sync@srv-notes.timer wn-worker@srv-jobs
 }
 
@@ -135,7 +136,7 @@ jobs_run() {
   for name in command script; do
     eventually grep -x 'state: succeeded' "/home/ann/notes/jobs/$name-$STAGE.md"
   done
-  eventually grep -x wn "/home/ann/notes/jobs/command-$STAGE.1.txt"
+  eventually grep -x wn-worker "/home/ann/notes/jobs/command-$STAGE.1.txt"
 }
 
 plain_unit_names_sandbox_unit() {
@@ -154,10 +155,10 @@ sandbox_confines() {
   local call='IO::Socket::UNIX->new(Peer => $_) and print "reached $_\n" for @ARGV'
   local listen='$own = IO::Socket::UNIX->new(Local => "/tmp/own", Listen => 1)'
   local sockets=(/run/wn-engine/socket /opt/agent/socket)
-  install -d -o wn /opt/agent
-  systemd-run --unit agent -p User=wn ssh-agent -D -a /opt/agent/socket
+  install -d -o wn-worker /opt/agent
+  systemd-run --unit agent -p User=wn-worker ssh-agent -D -a /opt/agent/socket
   eventually test -S /opt/agent/socket
-  test "$(as wn perl -MIO::Socket::UNIX -e "$call" "${sockets[@]}" | wc -l)" = 2
+  test "$(as wn-worker perl -MIO::Socket::UNIX -e "$call" "${sockets[@]}" | wc -l)" = 2
   systemctl start wn-sandbox-worker@srv-jobs
   ann job submit --name confined -- perl -MIO::Socket::UNIX \
     -e "$listen; $call; print 'key: ', </var/lib/wn-worker/*>" "${sockets[@]}" /tmp/own
