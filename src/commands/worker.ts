@@ -36,7 +36,8 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     'worker runs a job. If that worker dies, another takes the job when the claim expires.\n\n' +
     'A worker runs only jobs from devices with the right execute, and reports others. Its own ' +
     'device needs that right, too.\n\n' +
-    'The command gets the worker’s environment, and WN_JOB, WN_ATTEMPT, WN_TASK and WN_TOKEN. The ' +
+    'The command gets the worker’s environment, and WN_JOB, WN_ATTEMPT, WN_TASK and WN_TOKEN. Its ' +
+    'log has a mask in place of the worker’s secret variables. The ' +
     'worker also syncs with the remotes, as wn sync --follow does. If an anchor decides, it hands ' +
     'out the jobs. A command then finds its own job at WN_TASK. The worker first fetches the other files ' +
     'in jobs/, unless the job or the worker has WN_JOB_FILES=own.\n\n' +
@@ -79,11 +80,17 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     }),
     sandbox: Flags.boolean({
       description:
-        'Confine commands with bubblewrap: they can write only the workspace, see no home folder, and can’t use this machine’s Unix sockets.',
+        'Confine commands with bubblewrap: they see only the workspace and the system’s folders, write only the workspace, and get neither wn’s logins nor this machine’s Unix sockets.',
     }),
     'sandbox-network': Flags.boolean({
       dependsOn: ['sandbox'],
       description: 'Let confined commands use the network.',
+    }),
+    'sandbox-read': Flags.string({
+      multiple: true,
+      dependsOn: ['sandbox'],
+      helpValue: 'DIR',
+      description: 'Let confined commands read this folder, too.',
     }),
     http: Flags.string({
       helpValue: 'HOST:PORT',
@@ -102,6 +109,7 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     const { job, 'idle-exit': idleExitMs } = this.flags;
     const once = this.flags.once || job !== undefined;
     const { sandbox, 'sandbox-network': network, http, engine } = this.flags;
+    const limits = { network, readable: this.flags['sandbox-read'] ?? [] };
     const repository = await openCurrentRepository(this.context);
     const { replica, signer, location } = repository;
     checkExecuteRight(replica);
@@ -109,7 +117,7 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     const called = name ?? (await deviceKey(this.context)).name;
     const own = { queue, slots, once, job, idleExitMs, leaseMs, timeoutMs, name: called };
     const wish = engine === undefined ? own : { ...own, engine };
-    const confined = sandbox ? await createSandbox(this.context, location, { network }) : undefined;
+    const confined = sandbox ? await createSandbox(this.context, location, limits) : undefined;
     const print = (event: WorkerEvent): Promise<void> => this.print(event);
     const worker = new JobWorker(this.context, repository, wish, print, this.notice, confined);
     if (http !== undefined) {

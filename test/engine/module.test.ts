@@ -84,6 +84,17 @@ describe('a compiled module', function () {
     assert.equal(forged.first.state, 'diverged');
   });
 
+  it('gets no property in which the worker has masked a secret', async () => {
+    const request = '["run",["make"]]';
+    const call = `(call $call (i32.const 1024) (i32.const ${request.length}) (i32.const 4096) (i32.const 4096))`;
+    const module = await moduleOf(`(call $print (i32.const 4096) ${call})`, request);
+    const execution = await start(programOf(module));
+    const [run] = stepsOf(execution.first);
+    const record = { ...answer(run, { exit: 0, output: '[masked],4' }), masked: ['output'] };
+    const [print] = stepsOf(await execution.next([record]));
+    assert.deepEqual(print!.args, ['{"result":{"exit":0},"masked":["output"]}']);
+  });
+
   it('sees the same time and random numbers in each run', async () => {
     const module = await moduleOf(
       `(drop (call $random (i32.const 8192) (i32.const 40)))

@@ -124,7 +124,7 @@ export interface Signatures {
   'upgrade-format': { args: []; switches: 'dry-run'; options: never };
   'verify': { args: [Word]; switches: never; options: 'workspace' | 'nonce' };
   'watch': { args: [...Word[]]; switches: 'once' | 'free'; options: 'since' | 'timeout' | 'exec' };
-  'worker': { args: []; switches: 'once' | 'sandbox' | 'sandbox-network'; options: 'queue' | 'slots' | 'job' | 'idle-exit' | 'name' | 'for' | 'engine' | 'http' | 'timeout' };
+  'worker': { args: []; switches: 'once' | 'sandbox' | 'sandbox-network'; options: 'queue' | 'slots' | 'job' | 'idle-exit' | 'name' | 'for' | 'engine' | 'sandbox-read' | 'http' | 'timeout' };
 }
 
 /** The first words of all commands. */

@@ -52,6 +52,8 @@ export interface RecordedStep extends Step {
     readonly message: string;
     readonly [key: string]: unknown;
   };
+  /** The properties of the result or error that have a mask. The program must not get them as data. */
+  readonly masked?: readonly string[];
 }
 
 export interface ExecutionInput {

@@ -3,11 +3,15 @@
  * them says how many characters are missing.
  */
 import { JOB_OUTPUT_HEAD_MAX, JOB_OUTPUT_TAIL_MAX } from './limits.js';
-import { maskSecrets, SECRET_CHARS_MAX, secretsInText } from '../../core/text/secretPatterns.js';
+import { SECRET_CHARS_MAX, secretsInText } from '../../core/text/secretPatterns.js';
 
 export class BoundedOutput {
-  private readonly masker = new OutputMasker();
+  private readonly masker: OutputMasker;
   private readonly settled = new BoundedText();
+
+  constructor(secretValues: readonly string[] = []) {
+    this.masker = new OutputMasker(secretValues);
+  }
 
   add(bytes: Uint8Array): void {
     this.settled.append(this.masker.add(bytes));
@@ -70,36 +74,130 @@ class BoundedText {
 /** Characters of which a token may consist, if more of them follow. */
 const UNFINISHED_WORD = /[\w+/=.~-]{0,2000}$/;
 
-/** Decodes and masks a program's output, whose chunks may end within a token or a key. */
+export const MASK = '[masked]';
+/** A shorter value would be found in ordinary output. */
+export const SECRET_VALUE_CHARS_MIN = 8;
+
+interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Decodes and masks a program's output, whose chunks may end within a token, a key or a value. */
 export class OutputMasker {
+  /** How many characters `add` and `end` have returned since the last mask. */
+  unchangedChars = 0;
   private readonly decoder = new TextDecoder();
+  private readonly spellings: readonly string[];
+  private readonly heldChars: number;
   private recent = '';
+
+  /** Masks `secretValues` besides the tokens that it knows by their form. */
+  constructor(secretValues: readonly string[]) {
+    this.spellings = spellingsOf(secretValues);
+    this.heldChars = Math.max(SECRET_CHARS_MAX, ...this.spellings.map(({ length }) => length));
+  }
 
   /** Returns the text that no further output can change. */
   add(bytes: Uint8Array): string {
     const text = (this.recent += this.decoder.decode(bytes, { stream: true }));
-    if (text.length < 4 * SECRET_CHARS_MAX) return '';
-    const wanted = text.length - SECRET_CHARS_MAX;
-    const across = secretsInText(text).find(({ start, end }) => start < wanted && end > wanted);
+    if (text.length < 4 * this.heldChars) return '';
+    const wanted = text.length - this.heldChars;
+    const spans = this.recentSecrets();
+    const across = spans.find(({ start, end }) => start < wanted && end > wanted);
     // A secret that fills all of the text goes out whole, or it would fill the memory.
     const cut = across === undefined ? safeCutPosition(text, wanted) : across.start || across.end;
-    this.recent = text.slice(cut);
-    return maskSecrets(text.slice(0, cut));
+    return this.take(cut, spans);
   }
 
-  /** The rest as far as it is safe to show now. A long last word may still become a token. */
+  /** The rest as far as it is safe to show now. Its end may still become a token or a secret value. */
   preview(): string {
     const { recent } = this;
     const [word] = UNFINISHED_WORD.exec(recent.slice(-2_000))!;
-    return maskSecrets(/[a-z].{7}/i.test(word) ? recent.slice(0, -word.length) : recent);
+    const held = Math.max(
+      /[a-z].{7}/i.test(word) ? word.length : 0,
+      ...this.spellings.map((spelling) => begunChars(recent, spelling)),
+    );
+    return maskSpans(recent.slice(0, recent.length - held), this.recentSecrets());
   }
 
   /** Returns the rest. */
   end(): string {
-    const rest = this.recent + this.decoder.decode();
-    this.recent = '';
-    return maskSecrets(rest);
+    this.recent += this.decoder.decode();
+    return this.take(this.recent.length, this.recentSecrets());
   }
+
+  private recentSecrets(): readonly Span[] {
+    return joinSpans([...secretsInText(this.recent), ...spansOf(this.recent, this.spellings)]);
+  }
+
+  private take(chars: number, spans: readonly Span[]): string {
+    const last = spans.findLast(({ start }) => start < chars);
+    this.unchangedChars = last === undefined ? this.unchangedChars + chars : chars - last.end;
+    const text = this.recent.slice(0, chars);
+    this.recent = this.recent.slice(chars);
+    return maskSpans(text, spans);
+  }
+}
+
+/** Masks these values in a whole text, but no other tokens. */
+export function maskValues(text: string, values: readonly string[]): string {
+  return maskSpans(text, joinSpans(spansOf(text, spellingsOf(values))));
+}
+
+/**
+ * Each value as programs print it: as it is, in a string of JSON, or line by line. Each of these may be
+ * in UTF-16, as from PowerShell, which is decoded as UTF-8 like all output.
+ */
+function spellingsOf(values: readonly string[]): readonly string[] {
+  const texts = values.flatMap((value) => {
+    const lines = value.split('\n').map((line) => line.trim());
+    const long = lines.filter(({ length }) => length >= SECRET_VALUE_CHARS_MIN);
+    return [value, JSON.stringify(value).slice(1, -1), ...long];
+  });
+  const bytes = texts.flatMap((text) => [
+    Buffer.from(text),
+    Buffer.from(text, 'utf16le'),
+    Buffer.from(text, 'utf16le').swap16(),
+  ]);
+  return [...new Set(bytes.map(String))].filter((spelling) => spelling !== '');
+}
+
+function spansOf(text: string, spellings: readonly string[]): readonly Span[] {
+  const spans: Span[] = [];
+  for (const spelling of spellings) {
+    for (let at = text.indexOf(spelling); at >= 0; at = text.indexOf(spelling, at + 1))
+      spans.push({ start: at, end: at + spelling.length });
+  }
+  return spans;
+}
+
+/** Sorts the spans, and joins those that overlap. */
+function joinSpans(spans: readonly Span[]): readonly Span[] {
+  const joined: { start: number; end: number }[] = [];
+  for (const { start, end } of spans.toSorted((a, b) => a.start - b.start)) {
+    const last = joined.at(-1);
+    if (last !== undefined && start < last.end) last.end = Math.max(last.end, end);
+    else joined.push({ start, end });
+  }
+  return joined;
+}
+
+/** The spans may be those of a longer text that begins with `text`. */
+function maskSpans(text: string, spans: readonly Span[]): string {
+  let [masked, from] = ['', 0];
+  for (const { start, end } of spans.filter((span) => span.start < text.length)) {
+    masked += text.slice(from, start) + MASK;
+    from = end;
+  }
+  return masked + text.slice(from);
+}
+
+/** The length of the longest end of `text` with which `spelling` begins. */
+function begunChars(text: string, spelling: string): number {
+  let chars = Math.min(text.length, spelling.length - 1);
+  while (!spelling.startsWith(text.slice(text.length - chars))) chars--;
+  return chars;
 }
 
 /** Moves a position that would split a surrogate pair. */

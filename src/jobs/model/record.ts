@@ -42,6 +42,8 @@ export interface EndedStep extends StepRequest {
   readonly timeMs: number;
   readonly result?: unknown;
   readonly error?: StepError;
+  /** The properties of the result or error in which the worker has masked a secret. */
+  readonly masked?: readonly string[];
 }
 
 export type StepHistoryEvent =

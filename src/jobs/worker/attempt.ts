@@ -88,7 +88,7 @@ export class Attempt {
   readonly claim: ActiveClaim['claim'];
   private stopReason: StopReason | null = null;
   private readonly jobRun: JobRunner;
-  private readonly output = new BoundedOutput();
+  private readonly output: BoundedOutput;
   /** Set if the attempt has failed unstarted, because it would have run on an old file. */
   private outdated: string | null = null;
   private storedText = '';
@@ -103,6 +103,7 @@ export class Attempt {
   ) {
     this.found = claimedJob.found;
     this.claim = claimedJob.claim.claim;
+    this.output = new BoundedOutput(worker.secretValues);
     // A resumed script appends to the output of its earlier workers.
     const { replica } = worker.repository;
     this.storedText = readOutput(replica, this.job, this.job.attempt);

@@ -2,20 +2,22 @@
  * HTTP requests of a script. Redirects of reading requests are followed. Secrets come from this
  * machine's `secrets.yaml`, go only to the addresses listed there, and are masked in the response.
  */
-import type { Context } from '../../app/workspace/context.js';
+import { isDeepStrictEqual } from 'node:util';
 import { tryOr } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
-import type { Environment } from '../../core/ports.js';
 import type { WebClient, WebRequest, WebResponse } from '../../node/net/webClient.js';
 import { JOB_HTTP_RESPONSE_BYTES_MAX, JOB_REDIRECTS_MAX } from '../model/limits.js';
-import { resolveSecretHeaders, type SecretHeader } from './secrets.js';
+import { maskValues } from '../model/output.js';
+import { resolveSecretHeaders } from './secrets.js';
 import {
   badArgumentError,
+  MaskedData,
   StepFailure,
   expectDurationMs,
   expectObject,
   expectText,
 } from './stepArguments.js';
+import type { WorkerContext } from './workerContext.js';
 import { GOOGLE_KEY, maskedValue } from '../../core/text/secretPatterns.js';
 
 interface Request extends Pick<WebRequest, 'method' | 'url' | 'headers' | 'body' | 'signal'> {
@@ -27,9 +29,10 @@ interface Request extends Pick<WebRequest, 'method' | 'url' | 'headers' | 'body'
 export async function runHttpStep(
   [method, url, given]: readonly unknown[],
   key: string,
-  { env, network, clock }: Context,
+  worker: WorkerContext,
   signal: AbortSignal,
 ): Promise<unknown> {
+  const { network, clock } = worker.context;
   const { check = true, timeout, ...options } = expectObject(given, 'the options of job.http');
   const timeoutMs = timeout === undefined ? null : expectDurationMs(timeout);
   const request = buildRequest(
@@ -54,7 +57,7 @@ export async function runHttpStep(
   });
   try {
     signal.throwIfAborted();
-    const sent = sendWithRedirects(client, { ...request, signal: stopped.signal }, env);
+    const sent = sendWithRedirects(client, { ...request, signal: stopped.signal }, worker);
     const response = await Promise.race([sent, timedOut]);
     const { status } = response;
     if (check === false || (status >= 200 && status < 300)) return response;
@@ -98,18 +101,18 @@ function buildRequest(
 
 interface Response {
   readonly status: number;
-  readonly headers: Readonly<Record<string, unknown>>;
+  readonly headers: unknown;
   readonly body: unknown;
 }
 
 async function sendWithRedirects(
   client: WebClient,
   first: Request,
-  env: Environment,
+  { context, secretValues }: WorkerContext,
 ): Promise<Response> {
   let { url } = first;
   for (let left = JOB_REDIRECTS_MAX; ; left--) {
-    const secrets = resolveSecretHeaders(first.secret, url, env);
+    const secrets = resolveSecretHeaders(first.secret, url, context.env);
     const secretHeaders = Object.fromEntries(secrets.map(({ header, value }) => [header, value]));
     const response = await client.sendOnce({
       ...first,
@@ -119,24 +122,23 @@ async function sendWithRedirects(
     const { location } = response.headers;
     const mayFollow = first.method === 'GET' || first.method === 'HEAD';
     const isRedirect = response.status >= 300 && response.status < 400 && location !== undefined;
-    if (!mayFollow || !isRedirect || left === 0) return readResponse(response, secrets);
+    if (!mayFollow || !isRedirect || left === 0)
+      return readResponse(response, [...secrets.map(({ value }) => value), ...secretValues]);
     url = expectUrl(new URL(location, url).href);
   }
 }
 
-function readResponse(
-  { status, headers, body }: WebResponse,
-  secrets: readonly SecretHeader[],
-): Response {
-  const mask = (text: string): string =>
-    secrets.reduce((left, { value }) => left.replaceAll(value, '•••'), text);
-  const text = mask(body.toString());
-  const type = headers['content-type'] ?? '';
-  const response = {
-    status,
-    headers: JSON.parse(mask(JSON.stringify(headers))) as Response['headers'],
-    body: /[/+]json\b/i.test(type) ? tryOr(text, (): unknown => JSON.parse(text)) : text,
+function readResponse({ status, headers, body }: WebResponse, values: readonly string[]): Response {
+  const read = (text: string, isJson: boolean): unknown => {
+    const parse = (each: string): unknown =>
+      isJson ? tryOr(each, (): unknown => JSON.parse(each)) : each;
+    // The response is recorded. Many public pages have a key of Google's, and a script may save the page.
+    const shown = maskedValue(parse(maskValues(text, values)), GOOGLE_KEY);
+    return isDeepStrictEqual(shown, parse(text)) ? shown : new MaskedData(shown);
   };
-  // The response is recorded. Many public pages have a key of Google's, and a script may save the page.
-  return maskedValue(response, GOOGLE_KEY);
+  return {
+    status,
+    headers: read(JSON.stringify(headers), true),
+    body: read(body.toString(), /[/+]json\b/i.test(headers['content-type'] ?? '')),
+  };
 }

@@ -1,22 +1,25 @@
 /**
  * Confines the commands of jobs with bubblewrap (`bwrap`, Linux). A command can change only the
- * workspace's files, or those in its own folder, and not the repository's data. It can't see the
- * user's home folder or the device's key, and has no network unless the worker allows it.
+ * workspace's files, or those in its own folder, and not the repository's data. It sees only those, the
+ * system's folders, and the folders that the worker names. It gets neither the device's key nor wn's
+ * logins, and has no network unless the worker allows it.
  *
  * Landlock keeps the command from the host's Unix sockets. Where the kernel is too old for that, the
- * command sees only the system's folders and the workspace, with the sockets in them covered.
+ * sandbox covers the sockets in the folders that it shows.
  */
-import { existsSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, readlinkSync, statSync, type Stats } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { delimiter, join, relative, resolve } from 'node:path';
 import { tryOr, WnError } from '../../core/errors.js';
-import { realPathOf } from '../../node/disk/nativePaths.js';
+import type { Environment } from '../../core/ports.js';
+import { realPathOf, resolveTyped } from '../../node/disk/nativePaths.js';
 import { deviceHomeFolder, userHomeFolder } from '../../node/home.js';
 import { findProgram } from '../../app/schedule/systemJob.js';
 import type { Context } from '../../app/workspace/context.js';
 import { ownDeviceFolder, type RepositoryLocation } from '../../app/workspace/location.js';
 import { execFile } from '../../node/system/childProcess.js';
 import { JOB_MODULE_BYTES_MAX } from '../model/limits.js';
+import { filesOfOwnLogins, withoutOwnLogins } from './logins.js';
 import {
   LANDLOCK_FOR_SOCKET_FILES,
   launcherWords,
@@ -28,6 +31,8 @@ import {
 export interface Sandbox {
   /** Changes a job's command into one that runs it with fewer rights, in `folder` or else the workspace. */
   readonly wrap: (command: readonly string[], folder?: string) => readonly string[];
+  /** The worker's variables that a command gets. Unsetting others later would leave them in `/proc`. */
+  readonly inheritedEnv: (env: Environment) => Environment;
   /** Changes a job's own variables into those with which the wrapped command must start. */
   readonly wrapEnv: (env: Readonly<Record<string, string>>) => Readonly<Record<string, string>>;
   /** Reads a file as a command would. Otherwise a job's link could lead the worker to its own secrets. */
@@ -36,6 +41,7 @@ export interface Sandbox {
 
 export const NO_SANDBOX: Sandbox = {
   wrap: (command) => command,
+  inheritedEnv: (env) => env,
   wrapEnv: (env) => env,
   readFile: (file) => readFile(file),
 };
@@ -58,23 +64,35 @@ const RESOLVER_SETTINGS = '/etc/resolv.conf';
 
 export interface SandboxOptions {
   readonly network: boolean;
+  /** Further folders that commands may read. */
+  readonly readable?: readonly string[];
   /** Lets a test confine commands as an older kernel would. */
   readonly landlockVersion?: number;
 }
 
-/** Throws `failed` if this machine can't confine commands. */
+/** Arguments of bubblewrap. The last one is the place in the sandbox. */
+type Mount = readonly string[];
+
+/** Throws `failed` if this machine can't confine commands, and `not_found` for a missing folder. */
 export async function createSandbox(
-  { env }: Context,
+  context: Context,
   location: RepositoryLocation,
-  { network, ...options }: SandboxOptions,
+  { network, readable = [], ...options }: SandboxOptions,
 ): Promise<Sandbox> {
+  const { env, cwd } = context;
   const { root, data } = location;
-  // The sandbox mounts an empty folder over each of these, to hide the user's files and the key.
-  const hidden = [userHomeFolder(env), deviceHomeFolder(env)].filter(
-    (folder) =>
-      // In a container, a user without a home has `/` instead.
-      folder !== '/' && existsSync(folder),
+  const named = foldersToShow(
+    readable.map((typed) => existingFolder(cwd, typed)),
+    root,
   );
+  const shown = [...SYSTEM_FOLDERS, ...named, root, data];
+  // In a container, a user without a home has `/` instead.
+  const hide = (folder: string): readonly Mount[] =>
+    folder !== '/' && existsSync(folder)
+      ? [...new Set([folder, ...placesOf([folder], shown)])].map((place) => ['--tmpfs', place])
+      : [];
+  const cover = (files: readonly string[]): readonly Mount[] =>
+    placesOf(files, shown).map((place) => ['--ro-bind', '/dev/null', place]);
   // An agent's copy has its key in the repository, and so has that of a user without a home.
   const ownKey = ownDeviceFolder(location);
   const path = (process.env['PATH'] ?? '').split(delimiter);
@@ -82,20 +100,34 @@ export async function createSandbox(
   // The sandbox would hide a Perl that the user has installed.
   const perl = findOutsideWorkspace('perl', ['/usr/bin', ...path], root);
   const landlockVersion = options.landlockVersion ?? readLandlockVersion(perl);
-  const showsAll = landlockVersion >= LANDLOCK_FOR_SOCKET_FILES;
+  const mountsFor = (folder: string): readonly Mount[] => [
+    ...systemPaths()
+      // A named folder shows these already, and bubblewrap can't mount on a link such as `/bin`.
+      .filter((path) => !named.some((outer) => isInside(path, outer)))
+      .map((path) => ['--ro-bind-try', path, path]),
+    ['--dev', '/dev'],
+    ['--proc', '/proc'],
+    ['--tmpfs', '/tmp'],
+    ...hide(userHomeFolder(env)),
+    ...named.map((path) => ['--ro-bind', path, path]),
+    ...hide(deviceHomeFolder(env)),
+    ...(folder === root ? [] : [['--ro-bind', root, root]]),
+    ['--bind', folder, folder],
+    ['--ro-bind', data, data],
+    ...hide(ownKey),
+    ...cover(filesOfOwnLogins(context).filter((file) => statOf(file)?.isFile())),
+    ...(landlockVersion >= LANDLOCK_FOR_SOCKET_FILES ? [] : cover(openSockets())),
+  ];
   const wrap: Sandbox['wrap'] = (command, folder = root) => [
     bwrap,
-    ...(showsAll ? ['--ro-bind', '/', '/'] : showSystemFolders()),
-    ...['--dev', '/dev', '--proc', '/proc', '--tmpfs', '/tmp'],
-    ...hidden.flatMap((folder) => ['--tmpfs', folder]),
-    ...(folder === root ? [] : ['--ro-bind', root, root]),
-    ...['--bind', folder, folder, '--ro-bind', data, data],
-    ...(showsAll ? [] : coverSockets([...SYSTEM_FOLDERS, root, data])),
-    ...(existsSync(ownKey) ? ['--tmpfs', ownKey] : []),
+    // Outer folders come first, or they would undo what is hidden or shown inside them.
+    ...mountsFor(folder)
+      .toSorted((a, b) => a.at(-1)!.length - b.at(-1)!.length)
+      .flat(),
     // With its capabilities, a command of root could undo these mounts.
     ...['--remount-ro', '/', '--cap-drop', 'ALL'],
     ...['--unshare-all', ...(network ? ['--share-net'] : [])],
-    ...['--unsetenv', 'SSH_AUTH_SOCK', ...QUIET_PERL],
+    ...QUIET_PERL,
     ...['--die-with-parent', '--new-session', '--chdir', folder, '--'],
     ...launcherWords(perl, landlockVersion),
     ...command,
@@ -106,7 +138,34 @@ export async function createSandbox(
       else reject(cannotConfine(stderr.split('\n')[0] || `${bwrap} failed`, ALLOW_NAMESPACES));
     });
   });
-  return { wrap, wrapEnv: renameForLauncher, readFile: (file) => readConfined(wrap, file) };
+  return {
+    wrap,
+    inheritedEnv: withoutOwnLogins,
+    wrapEnv: renameForLauncher,
+    readFile: (file) => readConfined(wrap, file),
+  };
+}
+
+function existingFolder(cwd: string, typed: string): string {
+  const folder = resolveTyped(cwd, typed);
+  if (statOf(folder)?.isDirectory()) return folder;
+  throw new WnError('not_found', `there is no folder ${folder}`, {
+    safe: 'no job was taken',
+    hint: 'give --sandbox-read a folder that exists',
+  });
+}
+
+/** A link needs its own mount, unless the sandbox shows the folder that holds the link. */
+function foldersToShow(named: readonly string[], root: string): readonly string[] {
+  // In the workspace, a job could replace the folder with a link to any other.
+  const outside = named.filter((path) => !isInside(realPathOf(path), realPathOf(root)));
+  const real = outside.map(realPathOf);
+  const shown = [...SYSTEM_FOLDERS, ...real, root];
+  return [...real, ...outside.filter((path) => !shown.some((folder) => isInside(path, folder)))];
+}
+
+function statOf(path: string): Stats | null {
+  return tryOr(null, () => statSync(path));
 }
 
 function cannotConfine(why: string, repair: string): WnError {
@@ -126,44 +185,41 @@ function findOutsideWorkspace(name: string, folders: readonly string[], root: st
 }
 
 function isInside(path: string, folder: string): boolean {
-  return `${path}/`.startsWith(`${folder}/`);
+  return `${path}/`.startsWith(join(folder, '/'));
 }
 
 /** systemd-resolved and NetworkManager make the resolver's settings a link to a file in `/run`. */
-function showSystemFolders(): readonly string[] {
+function systemPaths(): readonly string[] {
   const linked = tryOr([], () => [
     resolve('/etc', readlinkSync(RESOLVER_SETTINGS)),
     realPathOf(RESOLVER_SETTINGS),
   ]).filter((file) => !SYSTEM_FOLDERS.some((folder) => isInside(file, folder)));
-  return [...new Set([...SYSTEM_FOLDERS, ...linked])].flatMap((path) => [
-    '--ro-bind-try',
-    path,
-    path,
-  ]);
+  return [...new Set([...SYSTEM_FOLDERS, ...linked])];
 }
 
-/**
- * Covers the sockets that are open in `folders` now. The kernel lists each by the name that its
- * program has used, and only for the worker's network namespace.
- */
-function coverSockets(folders: readonly string[]): readonly string[] {
+/** The kernel lists each by the name that its program has used, and only for the worker's network namespace. */
+function openSockets(): readonly string[] {
   const names = readFileSync('/proc/net/unix', 'utf8').match(/(?<= )\/.*/g) ?? [];
-  const sockets = [...new Set(names)]
-    .filter((name) => tryOr(false, () => statSync(name).isSocket()))
-    .map(realPathOf);
-  // Through links such as `/lib`, the sandbox may show one socket at several paths.
-  const shownAt = folders.flatMap((folder) => {
+  return [...new Set(names)].filter((name) => statOf(name)?.isSocket());
+}
+
+/** Where these folders show the paths. Through links such as `/lib`, a path may have several places. */
+function placesOf(paths: readonly string[], folders: readonly string[]): readonly string[] {
+  const realPaths = paths.map(realPathOf);
+  const places = folders.flatMap((folder) => {
     const real = realPathOf(folder);
-    return sockets
-      .filter((socket) => isInside(socket, real))
-      .map((socket) => join(folder, relative(real, socket)));
+    return realPaths
+      .filter((path) => isInside(path, real))
+      .map((path) => join(folder, relative(real, path)));
   });
-  return [...new Set(shownAt)].flatMap((path) => ['--ro-bind', '/dev/null', path]);
+  return [...new Set(places)];
 }
 
 function readConfined(wrap: Sandbox['wrap'], file: string): Promise<Buffer> {
   const [program = '', ...args] = wrap(['sh', '-c', READ_SCRIPT, 'sh', file]);
-  const options = { encoding: 'buffer', maxBuffer: READ_BYTES_MAX } as const;
+  // A job's link to `/proc/self/environ` would read any other variable.
+  const env = { PATH: process.env['PATH'] };
+  const options = { env, encoding: 'buffer', maxBuffer: READ_BYTES_MAX } as const;
   return new Promise((resolve, reject) => {
     execFile(program, args, options, (cause, stdout) => {
       const message = `${file} can’t be read in the sandbox`;

@@ -48,7 +48,7 @@ import {
 } from './steps.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 import { OpenWaits } from './openWaits.js';
-import { toShownText } from './stepArguments.js';
+import { MaskedData, toShownText } from './stepArguments.js';
 import { clearAnswer, waitOutcomeIfOver, beginWait } from './waits.js';
 
 /** If a script only waits, and for longer than this, the worker suspends it to free its slot. */
@@ -341,17 +341,14 @@ export class ScriptRun implements JobRunner {
     };
   }
 
-  private settle(
-    asked: StepRequest,
-    outcome: { readonly result: unknown } | { readonly error: StepError },
-  ): void {
+  private settle(asked: StepRequest, outcome: Pick<EndedStep, 'result' | 'error'>): void {
     this.running.delete(asked.step);
     this.unrecorded.delete(asked.step);
     this.waiting.delete(asked.step);
     this.wakeUp.ring();
     // Records no outcome for an aborted step, so that the next worker sees it as unfinished.
     if (this.stopping.signal.aborted) return;
-    const ended: EndedStep = { ...asked, timeMs: this.nowMs(), ...outcome };
+    const ended: EndedStep = { ...asked, timeMs: this.nowMs(), ...outcome, ...masksOf(outcome) };
     const isTooLarge = JSON.stringify(ended).length > JOB_STEP_CHARS_MAX;
     this.options.onStepEnd(asked.call, ended.timeMs - ended.fromMs);
     this.ended.push(isTooLarge ? { ...asked, timeMs: ended.timeMs, error: TOO_LARGE } : ended);
@@ -458,6 +455,16 @@ const TOO_LARGE: StepError = {
   name: 'TooLarge',
   message: 'the result is too large to be recorded; write it to a file instead',
 };
+
+function masksOf({
+  result,
+  error,
+}: Pick<EndedStep, 'result' | 'error'>): Pick<EndedStep, 'masked'> {
+  const data = error ?? result;
+  const entries = typeof data === 'object' ? Object.entries(data ?? {}) : [];
+  const masked = entries.flatMap(([name, value]) => (value instanceof MaskedData ? name : []));
+  return masked.length === 0 ? {} : { masked };
+}
 
 function printsOf(turn: ExecutionState): readonly Step['args'][] {
   if (turn.state === 'failed') return turn.prints ?? [];

@@ -1,4 +1,4 @@
-/** Checks the arguments that a script gives to a step. */
+/** Checks the arguments that a script gives to a step, and marks what the step gives back. */
 import { parseDuration } from '../../tree/fields/dates.js';
 import { JOB_MESSAGE_CHARS_MAX } from '../model/limits.js';
 import type { StepError } from '../model/record.js';
@@ -7,6 +7,15 @@ import type { StepError } from '../model/record.js';
 export class StepFailure extends Error {
   constructor(readonly error: StepError) {
     super(error.message);
+  }
+}
+
+/** Wraps a property of a step's result or error in which the worker has masked a secret. */
+export class MaskedData {
+  constructor(readonly shown: unknown) {}
+
+  toJSON(): unknown {
+    return this.shown;
   }
 }
 

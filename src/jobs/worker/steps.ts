@@ -16,7 +16,7 @@ import { setFields } from '../../tree/commit/setFields.js';
 import { toJson, type FieldValue } from '../../tree/fields/field.js';
 import { parseFrontMatterFields } from '../../tree/fields/frontMatter.js';
 import { whyUnsafePath } from '../../tree/paths/names.js';
-import { bodyText } from '../../tree/text/readFile.js';
+import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { submissionRevision } from '../client/storedState.js';
@@ -27,6 +27,7 @@ import type { WorkerContext } from './workerContext.js';
 import { runHttpStep } from './httpStep.js';
 import {
   badArgumentError,
+  MaskedData,
   toTextOrJson,
   StepFailure,
   expectDurationMs,
@@ -36,9 +37,9 @@ import {
 import { SYSTEM } from '../../node/system/current.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
-import { maskedValue } from '../../core/text/secretPatterns.js';
-import { OutputMasker } from '../model/output.js';
-import { refuseUncommittedSecret } from '../../tree/scan/secretCheck.js';
+import { maskedValue, maskSecrets } from '../../core/text/secretPatterns.js';
+import { maskValues, OutputMasker } from '../model/output.js';
+import { refuseUncommittedSecret, SecretError } from '../../tree/scan/secretCheck.js';
 
 /** The worker and the job for which a step runs. */
 export interface StepContext {
@@ -58,7 +59,7 @@ type StepAction = (scope: StepContext, args: readonly unknown[]) => Promise<unkn
 
 const STEPS: Readonly<Record<string, StepAction>> = {
   run: runCommand,
-  http: (scope, args) => runHttpStep(args, scope.stepKey, scope.worker.context, scope.signal),
+  http: (scope, args) => runHttpStep(args, scope.stepKey, scope.worker, scope.signal),
   read: (scope, [path]) => readSaved(scope.worker, expectPath(scope, path)),
   list: ({ worker: { live, repository } }, [query]) =>
     live.read(() => queryCommittedFiles(repository.replica, expectText(query ?? '', 'a query'))),
@@ -134,7 +135,7 @@ function readOption(options: unknown, name: string): unknown {
 
 /** The error as the script sees it. It never rethrows, because a script's mistake must not end the worker. */
 export function toStepError(error: unknown): StepError {
-  if (error instanceof StepFailure) return maskedValue(error.error);
+  if (error instanceof StepFailure) return { ...error.error, message: maskSecrets(error.message) };
   const { code, message, hint } = toWnError(error);
   return maskedValue({ name: 'StepError', message, code, ...(hint !== undefined && { hint }) });
 }
@@ -159,12 +160,12 @@ async function runCommand(
   const variables: Record<string, string> = {};
   for (const [name, value] of Object.entries(expectObject(env, 'env')))
     variables[name] = toTextOrJson(value);
-  const { context, startCommand } = scope.worker;
-  const masker = new OutputMasker();
-  let output = '';
+  const { context, startCommand, secretValues } = scope.worker;
+  const masker = new OutputMasker(secretValues);
+  let text = '';
   const onOutput = (bytes: Uint8Array): void => {
     scope.print(bytes);
-    output = (output + masker.add(bytes)).slice(-JOB_STEP_OUTPUT_CHARS_MAX);
+    text = (text + masker.add(bytes)).slice(-JOB_STEP_OUTPUT_CHARS_MAX);
   };
   const child = startCommand(words, { ...scope.env, ...variables }, onOutput);
   let hasTimedOut = false;
@@ -178,7 +179,8 @@ async function runCommand(
   );
   try {
     const exit = await child.ended();
-    output = (output + masker.end()).slice(-JOB_STEP_OUTPUT_CHARS_MAX);
+    text = (text + masker.end()).slice(-JOB_STEP_OUTPUT_CHARS_MAX);
+    const output = masker.unchangedChars < text.length ? new MaskedData(text) : text;
     if (!hasTimedOut && (exit === 0 || check === false)) return { exit, output };
     const how = hasTimedOut ? 'took too long' : `ended with exit code ${exit}`;
     const message = `${words.join(' ')} ${how}`;
@@ -201,13 +203,16 @@ function expectPath({ worker }: StepContext, path: unknown): string {
  * result is recorded. With a mask in it, the script might write a damaged file.
  */
 async function readSaved(
-  { repository, live, readFile }: WorkerContext,
+  { repository, live, readFile, secretValues }: WorkerContext,
   path: string,
 ): Promise<unknown> {
   try {
     const bytes = await readFile(join(repository.location.root, path));
-    await live.read(() => refuseUncommittedSecret(repository.own, { path, pieces: () => [bytes] }));
     const text = bytes.toString();
+    await live.read(() => {
+      refuseUncommittedSecret(repository.own, { path, pieces: () => [bytes] });
+      refuseUncommittedValues(repository.replica, path, text, secretValues);
+    });
     const matter = supportsFields(path) ? parseFrontMatterFields(text) : null;
     const fields = new Map<string, FieldValue>();
     for (const { key, value } of matter?.ok === true ? matter.entries : []) {
@@ -218,6 +223,22 @@ async function readSaved(
     if (errnoOf(error) === 'ENOENT') return null;
     throw error;
   }
+}
+
+/** Throws `secret`. Every member already knows a value that the file's committed version has. */
+function refuseUncommittedValues(
+  replica: Replica,
+  path: string,
+  text: string,
+  values: readonly string[],
+): void {
+  const has = (content: string, value: string): boolean => maskValues(content, [value]) !== content;
+  const found = values.filter((value) => has(text, value));
+  if (found.length === 0) return;
+  const entry = replica.view.entry(path);
+  const committed = (entry && fileContentOf(replica, entry.node, path))?.text ?? '';
+  if (found.some((value) => !has(committed, value)))
+    throw new SecretError([{ path, looksLike: 'a file with a secret variable of the worker' }]);
 }
 
 /** The committed files that match a query. */

@@ -12,6 +12,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import { isWasmPath, moduleArguments } from '../engine/engine.js';
 import { childJobName, isFinished, type JobStateSpec } from '../model/job.js';
+import { MASK } from '../model/output.js';
 import type { StepRequest, BegunStep } from '../model/record.js';
 import { parseDate, withUtcZone } from '../../tree/fields/dates.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
@@ -36,6 +37,7 @@ import type { WorkerContext } from './workerContext.js';
 import { isScriptOrWasmPath, packProgram } from '../client/program.js';
 import {
   badArgumentError,
+  MaskedData,
   StepFailure,
   expectDurationMs,
   expectObject,
@@ -141,11 +143,24 @@ function childJobResult(
     toJson(readJobField(replica, found.node, key)),
   );
   if (found.job.state === 'succeeded') {
-    return { result: found.job.script === null ? { job: name, exit } : result };
+    return { result: found.job.script === null ? { job: name, exit } : markMasks(name, result) };
   }
   const how = typeof reason === 'string' ? `, ${reason}` : '';
   const message = `the job ${name} ended as ${found.job.state}${how}`;
   throw new StepFailure({ name: 'JobFailed', message, job: name, exit });
+}
+
+/** The job's file has only the masked result. A text has no property that could throw later. */
+function markMasks(job: string, result: unknown): unknown {
+  const hasMask = (value: unknown): boolean => JSON.stringify(value).includes(MASK);
+  if (!hasMask(result)) return result;
+  if (typeof result === 'string' || Object.keys(result as object).some(hasMask)) {
+    const message = `the job ${job} has succeeded, but its worker has masked a secret in its result; leave the secret out of the result`;
+    throw new StepFailure({ name: 'Masked', message, job });
+  }
+  const mark = (value: unknown): unknown => (hasMask(value) ? new MaskedData(value) : value);
+  if (Array.isArray(result)) return result.map(mark);
+  return Object.fromEntries(Object.entries(result as object).map(([key, one]) => [key, mark(one)]));
 }
 
 /**

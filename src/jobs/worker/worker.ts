@@ -37,6 +37,7 @@ import { LeaderLink } from './leaderLink.js';
 import { LeaderRequests } from './leaderRequests.js';
 import { LeaseRenewer } from './leaseRenewer.js';
 import { CommandLeftovers } from './leftovers.js';
+import { secretValuesOf } from './logins.js';
 import { OfferedJobs, REFUSED_MS } from './offeredJobs.js';
 import { markSkippedJobs } from '../client/skippedJobs.js';
 import { jobPath, readJobField, type LoadedJob } from '../client/load.js';
@@ -156,9 +157,11 @@ export class Worker {
     this.forJobs = {
       ...{ context, repository, live, group, leftovers },
       stateFiles: new StateFiles(live),
+      secretValues: secretValuesOf(context),
       readFile: sandbox.readFile,
       startCommand: (words, env, onOutput, folder) => {
-        const inFolder = { ...context, cwd: folder ?? repository.location.root };
+        const cwd = folder ?? repository.location.root;
+        const inFolder = { ...context, cwd, env: sandbox.inheritedEnv(context.env) };
         const onEnd = folder === undefined ? leftovers.times.begin() : undefined;
         const wrapped = sandbox.wrap(words, folder);
         return new GuardedCommand(inFolder, wrapped, sandbox.wrapEnv(env), { onOutput, onEnd });

@@ -21,6 +21,8 @@ export interface WorkerContext {
     onOutput: (bytes: Uint8Array) => void,
     folder?: string,
   ) => GuardedCommand;
+  /** The values of the worker's secret variables, which no log or record may have. */
+  readonly secretValues: readonly string[];
   /** For each file that a job names. */
   readonly readFile: Sandbox['readFile'];
   /**

@@ -28,13 +28,13 @@ describe('a confined command', () => {
 
   async function run(command: readonly string[], { ofWorker = {}, ofJob = {} } = {}) {
     const env = { HOME: join(root, 'missing'), WN_HOME: join(root, 'missing') };
-    const { wrap, wrapEnv } = await createSandbox(
+    const { wrap, wrapEnv, inheritedEnv } = await createSandbox(
       { env } as unknown as Context,
       { root, data: join(root, '.wn') },
       { network: false },
     );
     const [program, ...args] = wrap(command);
-    const variables = { PATH: process.env['PATH'], ...ofWorker, ...wrapEnv(ofJob) };
+    const variables = { PATH: process.env['PATH'], ...inheritedEnv(ofWorker), ...wrapEnv(ofJob) };
     const { status, stdout, stderr } = spawnSync(program!, args, { env: variables });
     return { status, said: String(stdout) + String(stderr) };
   }

@@ -230,19 +230,19 @@ describe('a script as a job', function () {
     await submit(
       'hooks',
       `const secret = { authorization: 'TOKEN' };
-       const { body } = await job.http.post(input.url + '/hooks/a', { body: { a: 1 }, secret });
+       const hook = await job.http.post(input.url + '/hooks/a', { body: { a: 1 }, secret });
        const moved = await job.http.get(input.url + '/moved', { query: { q: 'a b' } });
        const failures = [];
        for (const [path, options] of [['/other', { secret }], ['/hooks/bad', {}]]) {
          await job.http.post(input.url + path, options).catch((error) => failures.push(error.message));
        }
-       return [body, moved.body.line, ...failures];`,
+       return [hook, moved.body.line, ...failures];`,
     );
     answer = (line) => (line.includes('moved') ? 302 : line.includes('bad') ? 500 : 200);
-    const { result } = await toEnd('hooks');
+    const [hook, ...result] = (await toEnd('hooks'))['result'] as readonly { body?: unknown }[];
     const host = url.slice('http://'.length);
+    assert.deepEqual(hook?.body, { line: 'POST /hooks/a', token: '[masked]' });
     assert.deepEqual(result, [
-      { line: 'POST /hooks/a', token: '•••' },
       'GET /there',
       `the secret TOKEN isn't for ${url}`,
       `POST ${host} was answered with 500`,

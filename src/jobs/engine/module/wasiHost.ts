@@ -7,6 +7,7 @@
  *     call(request, request_length, answer, answer_size) -> answer_length
  *
  * `request` is JSON such as `["run", ["make"]]`, and the answer `{"result": …}` or `{"error": …}`.
+ * It lacks each property in which the worker has masked a secret, and lists those under `masked`.
  * If the answer is longer than `answer_size`, it is cut off. A call with a request of length 0 gets
  * the last answer again.
  */
@@ -41,7 +42,7 @@ interface Memory {
   readonly buffer: ArrayBuffer;
 }
 
-export type StepOutcome = Pick<RecordedStep, 'timeMs' | 'result' | 'error'>;
+export type StepOutcome = Pick<RecordedStep, 'timeMs' | 'result' | 'error' | 'masked'>;
 
 export interface BlockingStepClient {
   /** Asks for a step, and blocks until its outcome is here. */
@@ -217,8 +218,11 @@ class Host {
   private readonly call = (at: number, length: number, to: number, size: number): number => {
     if (length > 0) {
       const text = Buffer.from(this.memory.buffer, at, length).toString();
-      const { result = null, error } = this.ask(...parseRequest(text));
-      this.answer = utf8(JSON.stringify(error === undefined ? { result } : { error }));
+      const { result = null, error, masked } = this.ask(...parseRequest(text));
+      const data = structuredClone(error ?? result);
+      for (const name of masked ?? []) Reflect.deleteProperty(data as object, name);
+      const answer = { [error === undefined ? 'result' : 'error']: data, masked };
+      this.answer = utf8(JSON.stringify(answer));
     }
     const shown = this.answer.subarray(0, size);
     new Uint8Array(this.memory.buffer, to, shown.byteLength).set(shown);

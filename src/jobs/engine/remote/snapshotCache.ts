@@ -49,8 +49,8 @@ export class SnapshotCache {
 }
 
 function hashOf(records: readonly RecordedStep[]): string {
-  const facts = records.map(({ step, call, args, timeMs, result, error }) =>
-    JSON.stringify([step, call, args, timeMs, result, error]),
+  const facts = records.map(({ step, call, args, timeMs, result, error, masked }) =>
+    JSON.stringify([step, call, args, timeMs, result, error, masked]),
   );
   return hashHex('wn/records/1', utf8(facts.join('\n')));
 }

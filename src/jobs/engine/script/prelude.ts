@@ -86,17 +86,41 @@ export const PRELUDE = String.raw`(send) => {
   const isWanted = ({ isAwaited, openRaces, hasRaced, derived }) =>
     isAwaited || openRaces > 0 || (derived.length === 0 ? !hasRaced : derived.some(isWanted));
 
+  // A script that computed with a masked text would succeed with wrong data. It may still log or
+  // return a step's whole result, since secrets are masked there anyway.
+  let showsMasks = false;
+  const stringifyWithMasks = (value) => {
+    showsMasks = true;
+    try {
+      return stringify(value);
+    } finally {
+      showsMasks = false;
+    }
+  };
+  const guardMasked = (target, name) => {
+    const shown = target[name];
+    const get = () => {
+      if (showsMasks) return shown;
+      const message =
+        "the worker has masked a secret in the step's " + name + ", so the script can't read it; " +
+        'the step itself has run; leave the secret out, or let a command of job.run process the data';
+      throw Object.assign(new Error(message), { name: 'Masked' });
+    };
+    Object.defineProperty(target, name, { get });
+  };
+
   const settle = (number, text) => {
     if (number === undefined) return stringify([...waits.keys()].filter((wait) => !isWanted(waits.get(wait))));
     if (number === 0) return send(stringify({ error: describe(text) }));
     const { resolve, reject, asked } = open.get(number);
     open.delete(number);
     waits.delete(number);
-    const { result, error } = read(text);
-    if (error === undefined) return resolve(result);
+    const { result, error, masked = [] } = read(text);
     // The error shows the line that asked for the step.
-    for (const name of Object.keys(error)) hide(asked, name, error[name]);
-    reject(asked);
+    for (const name of Object.keys(error ?? {})) hide(asked, name, error[name]);
+    for (const name of masked) guardMasked(error === undefined ? result : asked, name);
+    if (error === undefined) resolve(result);
+    else reject(asked);
   };
 
   const job = {};
@@ -112,7 +136,7 @@ export const PRELUDE = String.raw`(send) => {
     if (typeof word === 'string') return word;
     if (word instanceof Error) return word.name + ': ' + word.message;
     try {
-      return stringify(word) ?? String(word);
+      return stringifyWithMasks(word) ?? String(word);
     } catch {
       return String(word);
     }
@@ -150,7 +174,7 @@ export const PRELUDE = String.raw`(send) => {
   };
   const asResult = (result) => {
     try {
-      return stringify({ result: result ?? null });
+      return stringifyWithMasks({ result: result ?? null });
     } catch (error) {
       throw new TypeError("the script's result can't be written as JSON: " + error.message);
     }

@@ -163,14 +163,14 @@ export class ScriptVm implements ScriptHooks {
 
   /** Passes a step's outcome to the script. Returns null unless the script crashed or diverged. */
   deliver(recorded: RecordedStep): ExecutionState | null {
-    const { step, call, timeMs, result, error } = recorded;
+    const { step, call, timeMs, result = null, error, masked } = recorded;
     const diverged = findDivergence(recorded, this.open.get(step));
     if (diverged !== null) return diverged;
     this.open.delete(step);
     if (call === 'log') return null;
     this.timeMs = timeMs;
     this.compute((vm) => {
-      const outcome = JSON.stringify(error === undefined ? { result: result ?? null } : { error });
+      const outcome = JSON.stringify({ result, error, masked });
       const handles = [vm.newNumber(step), vm.newString(outcome)];
       vm.callFunction(this.settle, vm.undefined, ...handles).dispose();
       for (const handle of handles) handle.dispose();

@@ -1,0 +1,57 @@
+/** The logins among a worker's environment variables, which its jobs must not pass on to the members. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { withoutLoginVariables } from '../../app/schedule/variables.js';
+import type { Context } from '../../app/workspace/context.js';
+import type { Environment } from '../../core/ports.js';
+import { SECRET_VALUE_CHARS_MIN } from '../model/output.js';
+
+/** Long words may end a longer one, as in PGPASSWORD. Short ones must stand alone, unlike in BYPASS. */
+const SECRET_NAME =
+  /(?:SECRET|TOKEN|PASS(?:WORD|WD|PHRASE)|CREDENTIAL|(?:API|ACCESS|PRIVATE|SECRET)KEY|SSHPASS|(?<![A-Z])(?:KEY|PASS|PWD?|PAT|AUTH|AUTHORIZATION|DSN|WEBHOOK))S?(?![A-Z])/i;
+/** These only describe a secret, as SECRET_NAME does. */
+const NAME_OF_A_SETTING =
+  /_(?:NAME|TYPE|METHOD|MODE|PROVIDER|HOST|DOMAIN|USER|USERNAME|FILE|PATH|DIR)$|^GIT_CONFIG_KEY_/i;
+
+const NUMBER_OR_SWITCH = /^(?:[+-]?\d+(?:\.\d+)?|disabled|inactive|optional|required)$/i;
+/** A leading slash isn't enough, because one in 64 keys of AWS begins with one. */
+const PATH = /^(?:~|\.\.?|[A-Za-z]:)[\\/]|^(?:\/[a-z\d._-]+){2,}\/?$/;
+/** With the user's name, because a database's password is often a common word, such as `postgres`. */
+const LOGIN_IN_URL = /:\/\/([^\s:/@]*:[^\s/]+)@/;
+
+/** The values that the worker masks in all that it stores of a job. */
+export function secretValuesOf({ env, cwd }: Pick<Context, 'env' | 'cwd'>): readonly string[] {
+  const isPath = (value: string): boolean =>
+    PATH.test(value) || (value.includes('/') && existsSync(resolve(cwd, value)));
+  return Object.entries(env)
+    .flatMap(([name, value = '']) => [
+      marksSecret(name) ? value.trim() : '',
+      LOGIN_IN_URL.exec(value)?.[1] ?? '',
+    ])
+    .filter((value) => value.length >= SECRET_VALUE_CHARS_MIN)
+    .filter((value) => !NUMBER_OR_SWITCH.test(value) && !isPath(value));
+}
+
+function marksSecret(name: string): boolean {
+  const words = name.replace(/(?<=[a-z])(?=[A-Z])/g, '_');
+  return SECRET_NAME.test(words) && !NAME_OF_A_SETTING.test(words);
+}
+
+/** wn needs these for its logins, but so does any program that uses a home folder or the network. */
+const GENERAL_SETTINGS =
+  /^(?:HOME|XDG_\w+|\w+_PROXY|SSL_CERT_\w+|GIT_SSL_CA\w+|AWS_(?:CA_BUNDLE|(?:DEFAULT_)?REGION|ENDPOINT_URL\w*))$/i;
+
+/** Leaves out the variables with which wn unlocks the device's key, and logs in to its remotes. */
+export function withoutOwnLogins(env: Environment): Environment {
+  const { WN_TICKET: _ticket, ...others } = withoutLoginVariables(env);
+  const settings = Object.entries(env).filter(([name]) => GENERAL_SETTINGS.test(name));
+  return { ...others, ...Object.fromEntries(settings) };
+}
+
+/** The files with those logins, such as the one that WN_PASSPHRASE_FILE names. */
+export function filesOfOwnLogins({ env, cwd }: Pick<Context, 'env' | 'cwd'>): readonly string[] {
+  const kept = withoutOwnLogins(env);
+  return Object.entries(env).flatMap(([name, value]) =>
+    value && !(name in kept) && /_(?:FILE|SSL_KEY)$/.test(name) ? resolve(cwd, value) : [],
+  );
+}
