@@ -7,6 +7,12 @@ export interface ClosedMode {
   readonly isFromEarlierVersion?: boolean;
 }
 
+/**
+ * What keeps an account from reading a path although its `stat` isn't private: an access list, a mode
+ * such as 640 with another group than a new file gets in that folder, or only the umask.
+ */
+export type Restriction = 'access list' | 'group' | 'umask';
+
 /** A path's own access list, and the one that a folder gives to new paths: Linux's bytes, in base64. */
 export interface AccessLists {
   readonly access?: string | undefined;
@@ -21,6 +27,8 @@ export interface Ownership {
   readonly lists?: AccessLists | undefined;
   /** See `ClosedMode`. */
   readonly isFromEarlierVersion?: boolean;
+  /** Set if the path was private, and its access list shut an account out. */
+  readonly isPrivateByList?: true | undefined;
   /** Set if the owner is another account than that of this process. */
   readonly isOthers?: true;
 }

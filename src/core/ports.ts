@@ -5,7 +5,7 @@
  */
 import type { GitCheckout, GitSettings } from './gitPorts.js';
 import type { Advice } from './errors.js';
-import type { ClosedMode, Ownership } from './modePorts.js';
+import type { ClosedMode, Ownership, Restriction } from './modePorts.js';
 import type { MountPoints } from './mounts.js';
 import type { UserText } from './phrase.js';
 
@@ -349,6 +349,8 @@ export interface WorkDir {
   umask?(): number;
   /** The owner, group, mode and access lists of a file or folder, also if they are usual. */
   ownershipOf?(path: Path): Ownership | undefined;
+  /** Costs more than the `stat` that it is given. Null also if this copy commits no private bit. */
+  restrictionOf?(path: Path, stat: FileStat): Restriction | null;
   /** The ignore files outside the working directory that apply to it, lowest precedence first. */
   outerRules(): readonly OuterIgnoreFile[];
   /** Whether ignore rules match names in any letter case. */

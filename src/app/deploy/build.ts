@@ -7,6 +7,7 @@ import { WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import type { Value } from '../../crdt/value.js';
 import { pathInside, realPathOrNull, resolveTyped } from '../../node/disk/nativePaths.js';
+import { letsOnlyGroupRead } from '../../node/workDir/fileModes.js';
 import { encodeBlobRef } from '../../repo/blobs/api.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -28,14 +29,17 @@ import { secretsIn } from '../../tree/scan/fileSecrets.js';
 import { SecretCheck } from '../../tree/scan/secretCheck.js';
 import { isSideFile } from '../../tree/scan/temporaryNames.js';
 import { unsyncedTest } from '../../tree/scan/unsynced.js';
+import { readCopyUmask } from '../../tree/snapshot/copyUmask.js';
 import { readFileBytes } from '../../tree/text/fileBytes.js';
 import { fileHash, renderNode } from '../../tree/text/renderFile.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { openFolder } from '../workspace/openFolder.js';
+import type { Repository } from '../workspace/repository.js';
 import { NO_PROGRESS } from '../../core/progress.js';
 
 const PATHS_NAMED_MAX = 5;
+const SHUT_BY_LIST = 'an access list shuts an account out';
 
 export interface BuildSource {
   /** The folder with the build, as the user has typed it. */
@@ -53,21 +57,24 @@ export class Build {
   /** The files with a key that a site may have to publish. */
   private readonly withPublicKeys: string[] = [];
 
-  /** `workspace` is the folder of the user's copy. Throws `not_found`, `usage` or `invalid`. */
+  /** `copy` is null for a job with a ticket. Throws `not_found`, `usage` or `invalid`. */
   constructor(
     private readonly context: Context,
     readonly source: BuildSource,
-    workspace?: string,
+    copy: Repository | null,
   ) {
     const root = realPathOrNull(resolveTyped(context.cwd, source.dir));
-    const disk = root === null ? null : orNull(() => openFolder(context, root));
+    // People may build under the copy's umask, and cron may deploy under its own.
+    const umask = copy ? readCopyUmask(copy.replica.ports.storage) : undefined;
+    const options = { copyUmask: () => umask };
+    const disk = root === null ? null : orNull(() => openFolder(context, root, options));
     if (root === null || disk === null || orNull(() => disk.stat(''))?.kind !== 'folder') {
       throw new WnError('not_found', `there is no folder ${source.dir}`, {
         safe: 'nothing was changed',
         hint: 'name the folder that your build has written',
       });
     }
-    if (workspace !== undefined) refuseOverlap(root, workspace, source);
+    if (copy !== null) refuseOverlap(root, copy.location.root, source);
     this.disk = disk;
     const found = [...this.walk('')];
     const paths = found.flatMap(([path, { kind }]) => (kind === 'file' ? path : []));
@@ -93,6 +100,7 @@ export class Build {
       ]),
     );
     this.refuseSecrets(secrets);
+    this.refuseRestricted(found, secrets);
   }
 
   /** Servers obey the `.wnignore` files of the release, and those of the build. Throws `invalid`. */
@@ -226,6 +234,47 @@ export class Build {
     throw new WnError('invalid', firstFew(names, PATHS_NAMED_MAX, '; '), {
       safe: 'nothing was changed',
       hint: `take that out of the build; if every member may read it, add: ${flags.join(' ')}`,
+    });
+  }
+
+  /** A commit would make these paths private, and a web server couldn't read them. Shipped open, they might leak. */
+  private refuseRestricted(
+    found: readonly (readonly [path: string, stat: FileStat])[],
+    secrets: ReadonlyMap<string, readonly string[]>,
+  ): void {
+    const { context, disk } = this;
+    const isUmaskOfOthers = context.interactive && !letsOnlyGroupRead(disk.umask?.());
+    const isSecret = (path: string): boolean =>
+      secrets.get(path)?.some((kind) => kind !== GOOGLE_KEY) === true;
+    const whyPrivate = (path: string, stat: FileStat): string | null => {
+      const restriction = disk.restrictionOf?.(path, stat) ?? null;
+      if (restriction === null) return null;
+      if (restriction === 'access list') return SHUT_BY_LIST;
+      if (restriction === 'group') return 'another group than new files get';
+      if (isSecret(path)) return 'looks like a secret';
+      return isUmaskOfOthers ? 'a mode that this terminal’s umask doesn’t give' : null;
+    };
+    const refused = found.flatMap(([path, stat]) => {
+      const why = whyPrivate(path, stat);
+      return why === null ? [] : { path: this.typed(path), why };
+    });
+    if (refused.length === 0) return;
+    const names = refused.map(({ path, why }) => `${path} (${why})`);
+    // `-R` must open nothing that is closed on purpose.
+    const isWhole =
+      refused.length > PATHS_NAMED_MAX &&
+      !found.some(([path, { isPrivate }]) => isPrivate === true || isSecret(path));
+    const flag = isWhole ? '-R ' : '';
+    const paths = (isWhole ? [this.source.dir] : refused.map(({ path }) => path))
+      .map(pathForShell)
+      .join(' ');
+    const unlist = refused.some(({ why }) => why === SHUT_BY_LIST)
+      ? `setfacl ${flag}-b ${paths} && `
+      : '';
+    const message = `these would be private, so a web server couldn’t read them: ${firstFew(names, PATHS_NAMED_MAX)}`;
+    throw new WnError('invalid', message, {
+      safe: 'nothing was changed',
+      hint: `run chmod go-rwx on what is to be private; or, if every account on the servers may read them all: ${unlist}chmod ${flag}go+rX ${paths}`,
     });
   }
 

@@ -6,12 +6,15 @@ import { orNull } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { named, say } from '../../core/phrase.js';
 import { parentPath } from '../../tree/paths/names.js';
+import { restrictedTest } from '../../tree/scan/restricted.js';
 import { isPrivateNode } from '../../tree/text/renderFile.js';
 import type { Repository } from '../workspace/repository.js';
 import { warning, withKind, type Finding } from './finding.js';
 
 /** Names only the outermost of such folders, and nothing in a private folder. */
-export function checkClosedModes({ replica: { view }, work }: Repository): readonly Finding[] {
+export function checkClosedModes({ replica, work }: Repository): readonly Finding[] {
+  const { view } = replica;
+  const isRestricted = restrictedTest(work.dir, replica);
   const covered = new Set<string>();
   const findings: Finding[] = [];
   for (const { path, node } of view.walk()) {
@@ -20,7 +23,9 @@ export function checkClosedModes({ replica: { view }, work }: Repository): reado
       continue;
     }
     const stat = orNull(() => work.dir.stat(path));
-    if (stat?.isPrivate !== true || stat.closed === undefined) continue;
+    if (stat === null) continue;
+    const isClosed = stat.isPrivate === true && stat.closed !== undefined;
+    if (!isClosed && !isRestricted(path, stat)) continue;
     covered.add(path);
     const found = warning(
       say`other accounts can’t read ${named(path)} here, but can on other machines`,

@@ -114,7 +114,10 @@ export async function openGuest(
   const replica = await openReplica(own, context.lockTimeoutMs);
   const key = await deviceKeyIn(context, keyFolder(location, id));
   const signer = (): ReturnType<Repository['signer']> => Promise.resolve(signerFromSeed(key.seed));
-  const dir = openWorkDir(location.root, { savedRoot: location.data, ...folderOptionsOf(host) });
+  const dir = openWorkDir(location.root, {
+    savedRoot: location.data,
+    ...folderOptionsOf(host, context),
+  });
   const Copy = settingOf(host.config, 'receive.materialise') ? WorkCopy : FilelessCopy;
   // The hooks are the host's, whose live workspace runs the hook for what the guest has noted.
   const copy = { location, replica: host };

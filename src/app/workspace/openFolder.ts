@@ -22,12 +22,13 @@ export function openFolder(
   });
 }
 
-export function folderOptionsOf(replica: Replica): WorkDirOptions {
+export function folderOptionsOf(replica: Replica, context?: Context): WorkDirOptions {
   return {
     readsPrivacy: () => settingOf(replica.config, 'commit.privateBit'),
     keepsOutsideLinks: () => settingOf(replica.config, 'links.outside') === 'keep',
     commitsFiles: () => followedTagName(replica.config) === null && replica.author.mayChange,
-    copyUmask: copyUmaskIn(replica.ports.storage),
+    // The stored umask stands in for the user's, which a terminal has itself.
+    ...(context?.interactive !== true && { copyUmask: copyUmaskIn(replica.ports.storage) }),
     formerOwnership: formerOwnershipIn(replica.ports.storage),
   };
 }

@@ -363,7 +363,7 @@ export function repositoryFromReplica(
   const dir = openFolder(context, location.root, {
     savedRoot: location.data,
     wasExecutable: (path) => work.wasExecutable(path),
-    ...folderOptionsOf(replica),
+    ...folderOptionsOf(replica, context),
   });
   const signer = replica.ports.signer ?? deviceSigner(context, location);
   const hasNoFiles = replica.ports.isBare || settingOf(replica.config, WITHOUT) === ALL_CONTENTS;

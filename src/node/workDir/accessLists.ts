@@ -18,7 +18,7 @@ const ATTRIBUTES = {
 /** A list is a version (u32), then for each entry a tag (u16), its rights (u16) and an id (u32). */
 const HEADER_BYTES = 4;
 const ENTRY_BYTES = 8;
-const TAGS = { group: 0x04, mask: 0x10, others: 0x20 } as const;
+const TAGS = { owner: 0x01, group: 0x04, mask: 0x10, others: 0x20 } as const;
 
 export function isAccessList(attribute: string): boolean {
   return attribute === ATTRIBUTES.access || attribute === ATTRIBUTES.default;
@@ -47,6 +47,20 @@ export function excludesGroup(lists: AccessLists | undefined): boolean {
   const list = Buffer.from(lists.access, 'base64');
   const at = offsetOfRights(list, TAGS.group);
   return at !== null && (list.readUInt16LE(at) & S_IROTH) === 0;
+}
+
+/** Whether a list gives some account no right at all, or keeps it from reading what others may read. */
+export function shutsAccountOut(lists: AccessLists | undefined): boolean {
+  if (lists?.access === undefined) return false;
+  const list = Buffer.from(lists.access, 'base64');
+  const others = offsetOfRights(list, TAGS.others);
+  const isPublic = others !== null && (list.readUInt16LE(others) & S_IROTH) !== 0;
+  for (let at = HEADER_BYTES; at + ENTRY_BYTES <= list.length; at += ENTRY_BYTES) {
+    const [tag, rights] = [list.readUInt16LE(at), list.readUInt16LE(at + 2)];
+    if (tag === TAGS.owner || tag === TAGS.others) continue;
+    if (isPublic ? (rights & S_IROTH) === 0 : rights === 0) return true;
+  }
+  return false;
 }
 
 /** Gives a new file or folder this mode and these lists, instead of those that it has inherited. */

@@ -1,9 +1,9 @@
 /** Decides what the permissions of a file in the working directory mean for a commit. */
 import { constants, type Stats } from 'node:fs';
-import type { Ownership } from '../../core/modePorts.js';
+import type { Ownership, Restriction } from '../../core/modePorts.js';
 import type { FileStat, Path } from '../../core/ports.js';
-import { excludesGroup, readAccessLists } from './accessLists.js';
-import { unusualOwnershipTest } from './ownership.js';
+import { excludesGroup, readAccessLists, shutsAccountOut } from './accessLists.js';
+import { hasGroupOfNewFile, unusualOwnershipTest } from './ownership.js';
 
 const { S_IRGRP, S_IROTH, S_IRUSR, S_IRWXO } = constants;
 
@@ -85,6 +85,19 @@ function isExplainedByUmask({ root, path, stat }: FoundPath, options: ModeOption
       letsOnlyGroupRead(options.umask ?? process.umask())) &&
     !excludesGroup(readAccessLists(`${root}/${path}`))
   );
+}
+
+/** See `WorkDir.restrictionOf`. */
+export function readRestriction(
+  absolute: string,
+  { kind, isPrivate, closed }: FileStat,
+  { readsPrivacy, commitsFiles }: ModeOptions,
+): Restriction | null {
+  if (isPrivate === true || (kind !== 'file' && kind !== 'folder')) return null;
+  if (readsPrivacy?.() === false || commitsFiles?.() === false) return null;
+  if (shutsAccountOut(readAccessLists(absolute))) return 'access list';
+  if (closed === undefined) return null;
+  return hasGroupOfNewFile(absolute) ? 'umask' : 'group';
 }
 
 export function letsOnlyGroupRead(umask: number | undefined): boolean {

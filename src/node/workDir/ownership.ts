@@ -1,5 +1,6 @@
 /** Tells which files have another owner, group or mode than a new one would get, and gives those back. */
 import * as fs from 'node:fs';
+import { dirname } from 'node:path';
 import type { Ownership } from '../../core/modePorts.js';
 import { GROUP_AND_OTHERS } from '../disk/entries.js';
 import { ignoringSystemErrors } from '../disk/faults.js';
@@ -20,11 +21,10 @@ export function unusualOwnershipTest(
   umask = process.umask(),
 ): (stat: fs.Stats) => Ownership | undefined {
   const uid = process.geteuid?.();
-  const gid = process.getegid?.();
   const top = ignoringSystemErrors(() => fs.statSync(root));
   if (uid === undefined || top === undefined || !SYSTEM.files.hasModes) return () => undefined;
   const inherited = top.mode & SET_GROUP;
-  const usualGid = inherited !== 0 || SYSTEM.files.inheritsGroup ? top.gid : gid;
+  const usualGid = groupOfNewFilesIn(top);
   return (stat) => {
     const isFolder = stat.isDirectory();
     const mode = keptBits(stat);
@@ -34,6 +34,18 @@ export function unusualOwnershipTest(
     if (isUsualMode && stat.uid === uid && stat.gid === usualGid) return undefined;
     return { uid: stat.uid, gid: stat.gid, mode, ...(stat.uid !== uid && { isOthers: true }) };
   };
+}
+
+function groupOfNewFilesIn(folder: fs.Stats): number | undefined {
+  const isInherited = (folder.mode & SET_GROUP) !== 0 || SYSTEM.files.inheritsGroup;
+  return isInherited ? folder.gid : process.getegid?.();
+}
+
+/** False also if the path is gone. */
+export function hasGroupOfNewFile(path: string): boolean {
+  const isSame = (): boolean =>
+    fs.lstatSync(path).gid === groupOfNewFilesIn(fs.statSync(dirname(path)));
+  return ignoringSystemErrors(isSame) === true;
 }
 
 export function readOwnership(path: string): Ownership | undefined {
@@ -47,9 +59,10 @@ function keptBits(stat: fs.Stats): number {
   return stat.mode & (stat.isDirectory() ? FOLDER_BITS : FILE_BITS);
 }
 
-/** What is private now stays closed, unless only a group had been let in. */
-export function modeToGiveBack({ mode }: Ownership, isPrivate: boolean): number {
-  return isPrivate && (mode & S_IRWXO) !== 0 ? mode & ~GROUP_AND_OTHERS : mode;
+/** What is private now stays closed, unless only a group had been let in, or its list had made it private. */
+export function modeToGiveBack({ mode, isPrivateByList }: Ownership, isPrivate: boolean): number {
+  const wasOpen = (mode & S_IRWXO) !== 0 && !isPrivateByList;
+  return isPrivate && wasOpen ? mode & ~GROUP_AND_OTHERS : mode;
 }
 
 /** Does as much as this account may. A group's rights never go to another group. */

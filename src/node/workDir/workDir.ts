@@ -10,7 +10,7 @@ import { refuseInnerRepository } from '../../core/innerRepository.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
 import { WORKDIR_FILE_BYTES_MAX, WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
 import type { GitCheckout, GitSettings } from '../../core/gitPorts.js';
-import type { Ownership } from '../../core/modePorts.js';
+import type { Ownership, Restriction } from '../../core/modePorts.js';
 import type {
   DirEntry,
   FileRemoval,
@@ -43,7 +43,7 @@ import { readBytes, readInPieces, readRegularFile } from '../disk/readFile.js';
 import { keepsPermissions, probeTraits, type Traits } from '../disk/probes.js';
 import { removeFilesTogether, type BegunRemoval } from './removeFiles.js';
 import { giveName, isOneName, makeLink, namesStream } from './createName.js';
-import { modeReader, type ModeOptions } from './fileModes.js';
+import { modeReader, readRestriction, type ModeOptions } from './fileModes.js';
 import { prepareToReplace, whyInconsistent, whyInUse } from './filesInUse.js';
 import { gitCheckoutAt } from './gitMoves.js';
 import { copyFolderAttributes } from './localAttributes.js';
@@ -164,6 +164,10 @@ class DiskWorkDir implements WorkDir {
 
   ownershipOf(path: Path): Ownership | undefined {
     return (this.#keepsModes() && this.#inspect(path, readOwnership)) || undefined;
+  }
+
+  restrictionOf(path: Path, stat: FileStat): Restriction | null {
+    return this.#inspect(path, (absolute) => readRestriction(absolute, stat, this.#options));
   }
 
   read(path: Path, bytesMax = Infinity, start = 0): Uint8Array | null {
@@ -321,7 +325,8 @@ class DiskWorkDir implements WorkDir {
       this.#makeFolders(`${path}/.`, isPrivate ? FOLDER_MODE : undefined, syncsLater);
       if (movedFrom !== undefined) copyFolderAttributes(this.#absolute(movedFrom), folder);
     });
-    if (isPrivate && this.stat(path)?.isPrivate === false) this.setPrivate(path, true);
+    if (!isPrivate || this.#options.formerOwnership?.('folder', path)?.isPrivateByList) return;
+    if (this.stat(path)?.isPrivate === false) this.setPrivate(path, true);
   }
 
   rename(from: Path, to: Path, { syncsLater = false } = {}): FileStat {
@@ -425,15 +430,9 @@ class DiskWorkDir implements WorkDir {
     checkLastPathPart(path, parentOf(path));
     this.mounts.guard?.check(path, true);
     try {
+      const last = this.#options.formerOwnership?.('file', path);
       const temp = withUmask(this.#options.umask, () =>
-        workfile.writeTemp(
-          this.#absolute(path),
-          slot,
-          content(),
-          null,
-          file,
-          this.#options.formerOwnership?.('file', path),
-        ),
+        workfile.writeTemp(this.#absolute(path), slot, content(), null, file, last),
       );
       if (modifiedMs !== undefined) workfile.setModifiedTime(temp, modifiedMs, null);
       return { path, over: null, old: null, folder, temp, saveAs: undefined };

@@ -49,6 +49,8 @@ import { whyDeleteIgnored, withStrongCommitHints, type StrongNeed } from '../fie
 import { supportsFields } from '../text/renderFields.js';
 import { currentBase, isPrivateNode } from '../text/renderFile.js';
 import { contentOf, readNewFile, readOnceTest, type ScannedContent } from '../scan/readContent.js';
+import { restrictedTest } from '../scan/restricted.js';
+import { noteOwners } from '../snapshot/owners.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { TreeStateChanges } from '../snapshot/state.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
@@ -120,7 +122,7 @@ function begin(
     secrets,
     returned,
     revived: new Set<NodeId>(),
-    modes: new PrivacyRecorder(replica, draft),
+    modes: new PrivacyRecorder(replica, draft, restrictedTest(input.dir, replica)),
     replacements: marksReplacements ? new ReplacementFinder(input, findings) : null,
     /** Folders by path, as they are after this draft. */
     folders: new Map<string, NodeId>(),
@@ -165,6 +167,8 @@ export async function addScanToDraft(
   for (const entry of deletedEntries(findings)) recordDelete(recording, entry, staying.has(entry));
   const { put, removed, refused, late, texts, onDisk, revived, state } = recording;
   if (!options.restored) await notePrivacyChanges(input.replica.ports.storage, state, put);
+  const restricted = put.filter(({ node }) => recording.modes.restricted.has(node));
+  if (restricted.length > 0) await noteOwners(input, restricted);
   for (const [node, choices] of recording.choices)
     await writePlaceChoices(input.replica.ports.storage, node, choices);
   const kept = new Set(put.map((entry) => entry.path));

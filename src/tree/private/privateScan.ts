@@ -2,8 +2,10 @@
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { baseName, parentPath, overlapsPathFilter } from '../paths/names.js';
+import type { CopySettings } from '../scan/allowedSecrets.js';
 import { inodeAt } from '../scan/inodeAt.js';
 import { IGNORE_FILES, readRuleFile } from '../scan/ruleFiles.js';
+import { restrictedTest } from '../scan/restricted.js';
 import { scan, type ScanOptions, type ScanResult } from '../scan/scan.js';
 import type { ChangeSelection } from '../scan/selection.js';
 import {
@@ -26,7 +28,7 @@ export interface PrivateScan {
 
 /** `exposed` are further paths to keep, which an earlier scan has found. */
 export function scanWithoutPrivate(
-  input: ReviewInput,
+  input: ReviewInput & { readonly replica: CopySettings },
   selection: ChangeSelection,
   options: ScanOptions,
   exposed: readonly KeptPath[],
@@ -38,6 +40,7 @@ export function scanWithoutPrivate(
     scan(dir, state, {
       ...options,
       forced: new Set(released),
+      isRestricted: restrictedTest(dir, replica),
       isKept: keptUnlessReleased(kept, released),
     });
   const stored = readPrivateRecord(replica.ports.storage);

@@ -34,6 +34,7 @@ import { newBytesBudget, LazilyHashedFile } from './lazilyHashedFile.js';
 import { acceptable, refuse, refusesOutsideLink } from './refuse.js';
 import { RememberingScan } from './rememberingScan.js';
 import { carriedHashFinder } from './renamedFolders.js';
+import type { RestrictedTest } from './restricted.js';
 import { IGNORE_FILES, RulesSeen } from './ruleFiles.js';
 import type { ScanMemory } from './scanMemory.js';
 import { vanished } from './vanished.js';
@@ -102,6 +103,8 @@ export interface ScanOptions {
   readonly isDeleted?: (entry: TreeEntry) => boolean;
   /** Paths whose mode counts even if it is this copy's own. */
   readonly forced?: ReadonlySet<string>;
+  /** Is asked about the `forced` paths. */
+  readonly isRestricted?: RestrictedTest;
   /** Must have got the notifications of all changes so far. Not used with `under`. */
   readonly memory?: ScanMemory | undefined;
 }
@@ -427,7 +430,9 @@ function visitFolderMode(walk: Walk, path: string, stat: FileStat | null): void 
 }
 
 function hasNewPrivacy({ options }: Walk, { path, privacy }: TreeEntry, stat: FileStat): boolean {
-  return isPrivacyChanged(privacy, stat, options.forced?.has(path));
+  const isForced = options.forced?.has(path) === true;
+  const isRestricted = isForced && options.isRestricted?.(path, stat) === true;
+  return isPrivacyChanged(privacy, isRestricted ? { isPrivate: true } : stat, isForced);
 }
 
 function visitFile(walk: Walk, path: string, known: number): void {

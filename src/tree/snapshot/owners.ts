@@ -10,6 +10,7 @@ import { hashHex } from '../../core/model/crypto.js';
 import type { AccessLists, Ownership } from '../../core/modePorts.js';
 import type { FileStat, Storage, WorkDir } from '../../core/ports.js';
 import { joinPath, parentPath } from '../paths/names.js';
+import type { RecordedPrivacy } from './privacy.js';
 
 const OWNERS = 'tree/owners.json';
 
@@ -20,6 +21,7 @@ interface More {
   readonly lists?: AccessLists | undefined;
   /** Set while the path keeps a closed mode that such a version has stored. */
   readonly isOld?: true | undefined;
+  readonly isPrivateByList?: true | undefined;
 }
 
 /** The keys are hashes of a kind and a path, so that a purge leaves no name here. */
@@ -59,16 +61,35 @@ export function formerOwnershipIn(
     if (found === undefined) return undefined;
     const [uid, gid, mode, , more] = found;
     const isFromEarlierVersion = isClosedSinceEarlierVersion(found);
-    return { uid, gid, mode, lists: more?.lists, isFromEarlierVersion };
+    return {
+      uid,
+      gid,
+      mode,
+      lists: more?.lists,
+      isPrivateByList: more?.isPrivateByList,
+      isFromEarlierVersion,
+    };
   };
 }
 
-type Items = Iterable<{ readonly path: string; readonly stat?: FileStat }>;
+interface Item {
+  readonly path: string;
+  readonly stat?: FileStat;
+  readonly privacy?: RecordedPrivacy | undefined;
+}
+
+type Items = Iterable<Item>;
 
 interface Places {
   readonly replica: { readonly ports: { readonly storage: Storage } };
   readonly dir: WorkDir;
-  readonly state: { readonly entries: { values(): Items; has(path: string): boolean } };
+  readonly state: {
+    readonly entries: {
+      values(): Items;
+      has(path: string): boolean;
+      peek(path: string): Item | undefined;
+    };
+  };
 }
 
 /** A `chown` or `chmod` changes a path's stamp, so the scan of a commit finds it. */
@@ -96,7 +117,11 @@ export async function noteOwners({ replica, dir, state }: Places, items: Items):
     Infinity,
     (folder: string) => orNull(() => dir.ownershipOf?.(folder))?.lists?.default !== undefined,
   );
-  const note = (path: string, stat = orNull(() => dir.stat(path))): void => {
+  const note = (
+    path: string,
+    stat = orNull(() => dir.stat(path)),
+    privacy?: RecordedPrivacy,
+  ): void => {
     if (stored === undefined) {
       stored = (parseJson(storage.readSync(OWNERS)) ?? {}) as Stored;
       hasAny = Object.keys(stored).length > 0;
@@ -107,11 +132,12 @@ export async function noteOwners({ replica, dir, state }: Places, items: Items):
       note(folder);
     }
     if (stat === null) return;
-    const found = orNull(() => dir.ownershipOf?.(path)) ?? stat.ownership;
-    const isUsual = !stat.ownership && !found?.lists && !hasDefaultList(folder);
-    if (isUsual && !hasAny) return;
+    const isPrivate = (): boolean =>
+      (privacy ?? state.entries.peek(path)?.privacy)?.isPrivate === true;
+    const unusual = unusualOwnership(dir, { path, stat }, isPrivate, hasDefaultList(folder));
+    if (unusual === undefined && !hasAny) return;
     const key = keyOf(stat.kind, path);
-    const now = nextRecord(stored[key], stat, isUsual ? undefined : found);
+    const now = nextRecord(stored[key], stat, unusual);
     const getsDefaultList = now?.[4]?.lists?.default && !stored[key]?.[4]?.lists?.default;
     isChanged ||= JSON.stringify(now) !== JSON.stringify(stored[key]);
     if (now === undefined) delete stored[key];
@@ -122,9 +148,25 @@ export async function noteOwners({ replica, dir, state }: Places, items: Items):
   };
   // An earlier version has kept no record.
   for (const { path } of isFirst ? state.entries.values() : []) note(path);
-  for (const { path, stat } of items) if (path !== '' || hasDefaultList('')) note(path, stat);
+  for (const { path, stat, privacy } of items)
+    if (path !== '' || hasDefaultList('')) note(path, stat, privacy);
   if (isChanged)
     await storage.replace(OWNERS, utf8(JSON.stringify(stored ?? {}))).catch(rethrowIfBug);
+}
+
+/** Undefined if the path would come back with all that it has now. */
+function unusualOwnership(
+  dir: WorkDir,
+  { path, stat }: { readonly path: string; readonly stat: FileStat },
+  isPrivate: () => boolean,
+  inheritsList: boolean,
+): Ownership | undefined {
+  const found = orNull(() => dir.ownershipOf?.(path)) ?? stat.ownership;
+  // A private path would come back as 600, also if a umask or a list has left it more open.
+  if (found?.lists === undefined)
+    return stat.ownership || inheritsList || (stat.closed && isPrivate()) ? found : undefined;
+  const isByList = isPrivate() && orNull(() => dir.restrictionOf?.(path, stat)) === 'access list';
+  return isByList ? { ...found, isPrivateByList: true } : found;
 }
 
 function nextRecord(
@@ -134,7 +176,8 @@ function nextRecord(
 ): Owned | undefined {
   if (unusual !== undefined) {
     const isOld = (closed !== undefined && isClosedSinceEarlierVersion(before)) || undefined;
-    return [unusual.uid, unusual.gid, unusual.mode, ino, { lists: unusual.lists, isOld }];
+    const { uid, gid, mode, lists, isPrivateByList } = unusual;
+    return [uid, gid, mode, ino, { lists, isOld, isPrivateByList }];
   }
   if (before === undefined || kind !== 'file' || (before[3] ?? ino) === ino) return undefined;
   // Nobody has chosen the mode of a new file that a script has moved over the old one.

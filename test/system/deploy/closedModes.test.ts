@@ -53,6 +53,33 @@ describe('a site from a copy with a umask of 027', () => {
     assert.equal(await statuses('built/css/c'), '200 ');
   });
 
+  it('keeps its release if a page of the next build has the group www-data', async () => {
+    const deploy = (build: number): string =>
+      `umask 027; cd desk; wn deploy ../pages --to shop --build ${build} --wait 0`;
+    const page = async (): Promise<string> => {
+      await publish();
+      return web.run('curl -s 127.0.0.1/shop/index.html');
+    };
+    await web.run(`umask 027; mkdir pages; echo one > pages/index.html; ${deploy(1)}`);
+    const history = 'wn -C desk tag --get items; cat desk/shop/index.html';
+    const before = await web.run(history);
+    await web.run('echo two > pages/index.html; chgrp www-data pages/index.html');
+    const said = await web.run(`${deploy(2)} 2>&1 || echo "exit $?"`);
+    assert.match(said, /pages\/index\.html \(another group than new files get\)[^]*exit [1-9]/);
+    assert.deepEqual([await web.run(history), await page()], [before, 'one\n']);
+    await web.run(`(cd desk; ${/chmod go\+rX .*/.exec(said)![0]}); ${deploy(2)}`);
+    assert.equal(await page(), 'two\n');
+  });
+
+  it('is served with a browser’s key, and after committed pages get the group www-data', async () => {
+    await web.run(`
+      cd desk; umask 027; wn config commit.allowSecrets html
+      echo 'key=AIza${'Sy4k9Qw'.repeat(5)}' > html/map; wn commit -qm map
+      chgrp -R www-data html; echo three >> html/a; wn commit -qm group`);
+    await publish();
+    assert.equal(await statuses('html/a', 'html/map'), '200 200 ');
+  });
+
   it('lacks only what a colleague with a umask of 022 has closed', async () => {
     await web.run(`
       umask 022; wn clone -q desk lap; cd lap

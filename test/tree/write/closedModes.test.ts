@@ -6,6 +6,11 @@ import { utf8 } from '../../../src/core/bytes.js';
 import { hashHex } from '../../../src/core/model/crypto.js';
 import { workspaceOfTwo, type Json, type Machine } from '../../commands/machine.js';
 import { needs } from '../../support/needs.js';
+import { skip } from '../../support/skip.js';
+
+const SHADOW = `root:$6$madeup$${'aB3'.repeat(28)}:20000:0:99999:7:::\n`;
+const KEY = `-----BEGIN ${'PRIVATE'} KEY-----\n${'MIIEvQ7b'.repeat(8)}\n-----END PRIVATE KEY-----\n`;
+const MAP_PAGE = `<script src="/maps?key=AIza${'Sy4k9Qw'.repeat(5)}"></script>\n`;
 
 describe('a mode that keeps other accounts out', function () {
   let desk: Machine;
@@ -170,6 +175,17 @@ describe('a mode that keeps other accounts out', function () {
       }
     });
 
+    it('is private at a terminal with another umask than the copy has stored', async () => {
+      await startUnder(0o027);
+      process.umask(0o022);
+      setModes(desk, { 'db.yml': 0o640 });
+      desk.write('a.conf', 'edited\n');
+      desk.interactive = true;
+      await desk.ok('commit');
+      const bits = [await isPrivate('db.yml'), await isPrivate('a.conf'), await isPrivate('site')];
+      assert.deepEqual(bits, [true, false, false]);
+    });
+
     it('is no change if cron has written the path under its own umask', async () => {
       desk.write('news/today.html', 'c\n');
       await desk.ok('commit');
@@ -194,6 +210,145 @@ describe('a mode that keeps other accounts out', function () {
       setModes(desk, { 'db.yml': 0o640 });
       await desk.ok('commit');
       assert.equal(await isPrivate('db.yml'), true);
+    });
+  });
+
+  describe('under a umask of 027', () => {
+    beforeEach(() => startUnder(0o027));
+    const privateAmong = async (...paths: string[]): Promise<string[]> => {
+      const found: string[] = [];
+      for (const path of paths) if (await isPrivate(path)) found.push(path);
+      return found;
+    };
+    const listed = async (): Promise<Json[]> =>
+      (await desk.ok('doctor')).findings.filter(({ kind }: Json) => kind === 'closed_mode');
+    const DEPLOY = ['deploy', '../dist', '--to', 'www', '--build', '1', '--wait', '0'];
+    async function refusal(...flags: string[]): Promise<string> {
+      const { failure } = await desk.run(...DEPLOY, ...flags);
+      assert.equal(failure?.code, 'invalid');
+      return `${failure.message}\n${failure.hint}`;
+    }
+
+    it('makes an allowed secret private, but no page with a browser’s key', async () => {
+      await desk.ok('config', 'commit.allowSecrets', '.');
+      const secrets = { shadow: SHADOW, 'tls/web.pem': KEY, 'db.conf': 'password = hT4kq9Zw\n' };
+      const files = { ...secrets, 'map.html': MAP_PAGE, hosts: '127.0.0.1 localhost\n' };
+      for (const [path, text] of Object.entries(files)) desk.write(path, text);
+      await desk.ok('commit');
+      assert.deepEqual(await privateAmong(...Object.keys(files), 'tls'), Object.keys(secrets));
+      assert.deepEqual([modes(desk, 'shadow'), await changes(desk)], ['640', []]);
+    });
+
+    it('makes a forced secret private, and its copy, and what Git encrypts', async () => {
+      desk.write('web.pem', KEY);
+      desk.write('.gitattributes', 'vault.txt filter=git-crypt\n');
+      desk.write('vault.txt', 'plain words\n');
+      await desk.ok('commit', '--force', 'web.pem', 'vault.txt', '.gitattributes');
+      desk.write('copy.txt', `The old key:\n${KEY}`);
+      desk.write('de.json', '{\n  "password": "hT4kq9Zw"\n}\n');
+      await desk.ok('commit');
+      const secrets = ['web.pem', 'vault.txt', 'copy.txt'];
+      assert.deepEqual(await privateAmong(...secrets, 'de.json', '.gitattributes'), secrets);
+    });
+
+    it('stays on a secret through a restore, an edit and a move, until everybody may read', async () => {
+      desk.write('web.pem', KEY);
+      await desk.ok('commit', '--force', 'web.pem');
+      for (const round of ['first', 'second']) {
+        fs.rmSync(join(desk.folder, 'web.pem'));
+        await desk.ok('restore', 'web.pem');
+        assert.equal(modes(desk, 'web.pem'), '640', round);
+        desk.write('web.pem', `${KEY}# ${round}\n`);
+        await share();
+      }
+      lap.write('web.pem', `${KEY}# edited\n`);
+      await lap.ok('sync', '-m', 'edit');
+      lap.rename('web.pem', 'old.pem');
+      await lap.ok('sync', '-m', 'move');
+      assert.deepEqual([modes(desk, 'old.pem'), modes(lap, 'old.pem')], ['640', '600']);
+      setModes(desk, { 'old.pem': 0o644 });
+      await desk.ok('commit');
+      assert.equal(await isPrivate('old.pem'), false);
+    });
+
+    it('makes no secret private without commit.privateBit', async () => {
+      await desk.ok('config', 'commit.privateBit', 'false');
+      desk.write('web.pem', KEY);
+      await desk.ok('commit', '--force', 'web.pem');
+      assert.equal(await isPrivate('web.pem'), false);
+    });
+
+    it('stops a build with an allowed secret until its mode is clear', async () => {
+      desk.write('../dist/map.html', MAP_PAGE);
+      desk.write('../dist/web.pem', KEY);
+      assert.match(
+        await refusal('--secret', 'web.pem'),
+        /read them: \.\.\/dist\/web\.pem \(looks like a secret\)\n/,
+      );
+      setModes(desk, { '../dist/web.pem': 0o600 });
+      await desk.ok(...DEPLOY, '--secret', 'web.pem');
+      assert.deepEqual(await privateAmong('www/map.html', 'www/web.pem'), ['www/web.pem']);
+    });
+
+    it('stops a build at a terminal with another umask, and its hint opens no private file', async () => {
+      for (const name of 'abcdef') desk.write(`../dist/${name}`, name);
+      process.umask(0o022);
+      desk.interactive = true;
+      assert.match(await refusal(), /dist\/a \(a mode that [^]*chmod -R go\+rX \.\.\/dist$/m);
+      setModes(desk, { '../dist/db.yml': 0o600 });
+      assert.match(await refusal(), /chmod go\+rX( \.\.\/dist\/[a-f]){6}$/m);
+      process.umask(0o027);
+      await desk.ok(...DEPLOY);
+    });
+
+    describe('with another group', () => {
+      const group =
+        process.geteuid?.() === 0
+          ? 4042
+          : process.getgroups?.().find((each) => each !== process.getegid?.());
+      before(function () {
+        if (group === undefined) skip(this, 'needs a second group');
+      });
+      function setGroup(...paths: string[]): void {
+        for (const path of paths) fs.chownSync(join(desk.folder, path), -1, group!);
+      }
+
+      it('makes a new file or folder private, unless everybody may read it', async () => {
+        setModes(desk, { 'db.yml': 0o640, 'peers/one': 0o640, 'page.html': 0o644 });
+        setGroup('db.yml', 'peers', 'page.html');
+        await desk.ok('commit');
+        const closed = ['db.yml', 'peers'];
+        assert.deepEqual(await privateAmong(...closed, 'peers/one', 'page.html'), closed);
+        assert.deepEqual([await changes(desk), await listed()], [[], []]);
+      });
+
+      it('is ordinary in a folder that gives new files that group', async () => {
+        setGroup('site');
+        setModes(desk, { site: 0o2750, 'site/news/a.html': 0o640, 'site/own.yml': 0o640 });
+        fs.chownSync(join(desk.folder, 'site/own.yml'), -1, process.getegid!());
+        await desk.ok('commit');
+        const paths = ['site', 'site/news', 'site/news/a.html', 'site/own.yml'];
+        assert.deepEqual(await privateAmong(...paths), ['site/own.yml']);
+      });
+
+      it('leaves a committed path open until the repair of wn doctor', async () => {
+        await desk.ok('config', 'commit.allowSecrets', '.');
+        setModes(desk, { 'page.html': 0o644, 'web.pem': 0o640 });
+        await desk.ok('commit');
+        setModes(desk, { 'page.html': 0o640 });
+        setGroup('page.html', 'site');
+        desk.write('page.html', 'edited\n');
+        desk.write('web.pem', KEY);
+        await desk.ok('commit');
+        desk.rename('site', 'www');
+        await desk.ok('commit');
+        const paths = ['page.html', 'web.pem', 'www'];
+        assert.deepEqual(await privateAmong(...paths), []);
+        for (const { repair } of await listed())
+          await desk.ok(...repair.split(': wn ')[1].split(' '));
+        assert.deepEqual(await privateAmong(...paths, 'a.conf'), paths);
+        assert.deepEqual([await changes(desk), await listed()], [[], []]);
+      });
     });
   });
 
