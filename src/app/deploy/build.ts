@@ -243,7 +243,7 @@ export class Build {
     secrets: ReadonlyMap<string, readonly string[]>,
   ): void {
     const { context, disk } = this;
-    const isUmaskOfOthers = context.interactive && !letsOnlyGroupRead(disk.umask?.());
+    const hasOtherUmask = context.interactive && !letsOnlyGroupRead(disk.umask?.());
     const isSecret = (path: string): boolean =>
       secrets.get(path)?.some((kind) => kind !== GOOGLE_KEY) === true;
     const whyPrivate = (path: string, stat: FileStat): string | null => {
@@ -252,7 +252,7 @@ export class Build {
       if (restriction === 'access list') return SHUT_BY_LIST;
       if (restriction === 'group') return 'another group than new files get';
       if (isSecret(path)) return 'looks like a secret';
-      return isUmaskOfOthers ? 'a mode that this terminal’s umask doesn’t give' : null;
+      return hasOtherUmask ? 'a mode that this terminal’s umask doesn’t give' : null;
     };
     const refused = found.flatMap(([path, stat]) => {
       const why = whyPrivate(path, stat);

@@ -40,7 +40,7 @@ export function scanWithoutPrivate(
     scan(dir, state, {
       ...options,
       forced: new Set(released),
-      isRestricted: restrictedTest(dir, replica),
+      ...(released.length > 0 && { isRestricted: restrictedTest(dir, replica) }),
       isKept: keptUnlessReleased(kept, released),
     });
   const stored = readPrivateRecord(replica.ports.storage);
