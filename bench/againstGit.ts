@@ -1,6 +1,6 @@
 /**
  * Compares `wn blame` and `wn log -p` with Git. First run `wn import git REPOSITORY WORKSPACE`, then
- * `tsx bench/againstGit.ts REPOSITORY WORKSPACE`. Prints each line and each patch that differs.
+ * `node --import ./scripts/typescript.mjs bench/againstGit.ts REPOSITORY WORKSPACE`. Prints each line and each patch that differs.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

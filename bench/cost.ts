@@ -1,7 +1,6 @@
 /**
  * `npm run bench:cost` measures the everyday costs of `wn`, each beside its peer, in one run.
- * Arguments select rows: `npm run bench:cost -- start strong`. It runs without tsx, which would
- * slow down the rows that call the product's code.
+ * Arguments select rows: `npm run bench:cost -- start strong`.
  */
 import { anchorMemoryRows } from './anchorMemory.js';
 import { durableRow } from './inprocess.js';

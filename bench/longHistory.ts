@@ -1,6 +1,6 @@
 /**
  * Gives a file a long history from two devices, much faster than commands can. As a program:
- * `tsx bench/longHistory.ts FOLDER [COMMITS]` makes the copies FOLDER/desk and FOLDER/lap with the
+ * `node --import ./scripts/typescript.mjs bench/longHistory.ts FOLDER [COMMITS]` makes the copies FOLDER/desk and FOLDER/lap with the
  * file plan.md. Their `WN_HOME` is FOLDER/desk-home and FOLDER/lap-home.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';

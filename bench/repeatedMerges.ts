@@ -1,5 +1,5 @@
 /**
- * `tsx bench/repeatedMerges.ts [ROUNDS]`: two devices each add a line to their own section of a note,
+ * `node --import ./scripts/typescript.mjs bench/repeatedMerges.ts [ROUNDS]`: two devices each add a line to their own section of a note,
  * commit and sync. Compares the CPU time of the last rounds with that of two devices that take turns,
  * and so never merge. Both run the same commands. The earlier rounds run in this process.
  */

@@ -99,8 +99,8 @@ export function setUp() {
   refuseGlobalFromGit();
   if (isBuilt()) return;
   if (!isInstalled()) run('npm ci', 'npm', INSTALL);
-  const tsx = join(ROOT, 'node_modules/tsx/dist/cli.mjs');
-  run('build', process.execPath, [tsx, join(ROOT, 'scripts/build.ts')]);
+  const loader = import.meta.resolve('./typescript.mjs');
+  run('build', process.execPath, ['--import', loader, join(ROOT, 'scripts/build.ts')]);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) setUp();

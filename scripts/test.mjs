@@ -56,10 +56,14 @@ function fastTemporaryFolder() {
 
 async function compileSources() {
   // It needs the installed packages.
-  const { compileAhead } = await import('../test/support/typescriptHooks.mjs');
+  const { compileAhead } = await import('./typescriptHooks.mjs');
+  const { sourceForTests } = await import('../test/support/typescript.mjs');
   const names = readdirSync(join(ROOT, 'src'), { recursive: true });
   const files = names.filter((name) => name.endsWith('.ts'));
-  await compileAhead(files.map((name) => join(ROOT, 'src', name)));
+  await compileAhead(
+    files.map((name) => join(ROOT, 'src', name)),
+    sourceForTests,
+  );
 }
 
 /** Returns the exit status. */

@@ -51,7 +51,7 @@ export const ALWAYS_IN_GATE = Object.values({
     'world/members/moreRights',
     'world/runner/routes',
   ],
-  'the corrections in the table of upgrade steps': [
+  'the faults with an upgrade step in the changelog': [
     'commands/discardedDrafts',
     'commands/innerRepositories',
     'commands/oddDisks',

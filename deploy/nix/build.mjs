@@ -23,7 +23,7 @@ for (const [path, tarball] of Object.entries(readJson(tarballsPath))) {
 }
 fs.writeFileSync('package-lock.json', JSON.stringify(lock));
 npm('ci');
-node('--import', 'tsx', 'scripts/build.ts');
+node('--import', './scripts/typescript.mjs', 'scripts/build.ts');
 
 // V8's code cache fits only the Node.js of this build.
 const entry = fs.readFileSync('bin/wn.js', 'utf8');

@@ -1,9 +1,9 @@
 # The Nix package of wn, with its workers and anchors: nix-build deploy/nix
-# In a NixOS configuration: pkgs.callPackage ./wn/deploy/nix { }
+# In a NixOS configuration: pkgs.callPackage ./wn/deploy/nix { nodejs = pkgs.nodejs_26; }
 # It needs only Node.js from nixpkgs. All hashes come from package-lock.json, so an update of the
 # dependencies needs no change here.
 {
-  nodejs ? (import <nixpkgs> { }).nodejs,
+  nodejs ? (import <nixpkgs> { }).nodejs_26,
   system ? nodejs.system or builtins.currentSystem,
 }:
 

@@ -60,7 +60,9 @@ function checkChangelog(changelog: string, version: string): string[] {
 function checkRecording(root: string, folder: string): string[] {
   return existsSync(join(root, folder))
     ? []
-    : [`${folder} is missing; record and commit it: npx tsx test/abi/record.ts ${folder}`];
+    : [
+        `${folder} is missing; record and commit it: node --import ./scripts/typescript.mjs test/abi/record.ts ${folder}`,
+      ];
 }
 
 function checkGit(root: string, version: string): string[] {

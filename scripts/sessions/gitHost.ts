@@ -17,7 +17,12 @@ export const needsGitHost = (page: string): boolean => page.includes(`https://${
 /** Returns the variables with which programs trust the server's certificate. */
 export async function startGitHost(machines: Machines): Promise<Record<string, string>> {
   const [command, ...args] = machines.launchers[GIT_HOST]!;
-  const program = [process.execPath, '--import', import.meta.resolve('tsx'), import.meta.filename];
+  const program = [
+    process.execPath,
+    '--import',
+    import.meta.resolve('../typescript.mjs'),
+    import.meta.filename,
+  ];
   const child = spawn(command!, [...args, ...program, machines.folder], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

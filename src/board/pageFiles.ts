@@ -1,5 +1,5 @@
 /** The page's files, which the build puts into `dist/board`. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -32,7 +32,7 @@ export function loadStaticAsset(name: string): StaticAsset | null {
   if (type === undefined || !/^[\w-][\w.-]*$/.test(file)) return null;
   const bytes = tryOr(null, () => readFileSync(join(import.meta.dirname, 'board', file)));
   if (bytes === null) return null;
-  const etag = `"${createHash('sha256').update(bytes).digest('base64url')}"`;
+  const etag = `"${hash('sha256', bytes, 'base64url')}"`;
   const asset = { type, bytes, gzipped: compressAsset(bytes), etag };
   files.set(name, asset);
   return asset;

@@ -4,7 +4,7 @@
  * person does. The cookie is limited to the board's path, because browsers send cookies to every
  * port of a host, and another user of this machine may listen on one.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { setBounded } from '../core/collections.js';
 import { BOARD_SIGN_IN_LINK_MS } from '../core/limits.js';
@@ -119,5 +119,5 @@ function newSecret(): string {
 
 /** The maps hold hashes, so that the time of a look-up reveals nothing about a secret. */
 function hashOf(secret: string): string {
-  return createHash('sha256').update(secret).digest('base64url');
+  return hash('sha256', secret, 'base64url');
 }

@@ -17,12 +17,12 @@ export class ProcessInterruption implements Interruption {
   /** Created for the first listener, because most commands end without one. */
   #controller: AbortController | undefined;
   #reason: InterruptReason | undefined;
-  #tell: () => void = () => undefined;
+  readonly #first = Promise.withResolvers<void>();
   #goesOnUnread = false;
   #diverted: ((reason: InterruptReason) => void) | null = null;
   readonly #cleanups = new Map<() => void | Promise<void>, number>();
   /** Resolves at the first interruption. */
-  readonly happened = new Promise<void>((resolve) => (this.#tell = resolve));
+  readonly happened = this.#first.promise;
 
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
@@ -81,7 +81,7 @@ export class ProcessInterruption implements Interruption {
     if (this.#diverted !== null) return this.#diverted(reason);
     this.#reason ??= reason;
     this.#controller?.abort(reason);
-    this.#tell();
+    this.#first.resolve();
   }
 
   /** Runs all clean-ups once, even if some fail. */

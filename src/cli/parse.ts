@@ -9,7 +9,6 @@
  */
 import { parse as oclifParse } from '@oclif/core/parser';
 import type { ArgInput, FlagInput } from '@oclif/core/interfaces';
-import { getOrInsert } from '../core/collections.js';
 import { toUsageError } from './usageError.js';
 
 export interface ParsableCommand {
@@ -138,7 +137,7 @@ export function parseCommandLine(
   command: ParsableCommand,
   argv: readonly string[],
 ): ParsedCommandLine | Promise<ParsedCommandLine> {
-  const spec = getOrInsert(specs, command, () => buildSpec(command));
+  const spec = specs.getOrInsertComputed(command, () => buildSpec(command));
   const plain = plainArgs(spec, argv);
   return plain === null ? parseFlags(command, spec, argv) : { args: plain, flags: spec.unset };
 }

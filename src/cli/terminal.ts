@@ -22,8 +22,8 @@ export class ProcessTerminal implements TerminalPort {
 
   async lend(borrower: TerminalBorrower): Promise<(ending?: ProgramEnding) => void> {
     const earlier = this.#free;
-    let letNextIn: () => void;
-    this.#free = new Promise((resolve) => (letNextIn = resolve));
+    const { promise, resolve: letNextIn } = Promise.withResolvers<void>();
+    this.#free = promise;
     await earlier;
     // An earlier Ctrl-C was meant for wn.
     deliverPendingSigint();

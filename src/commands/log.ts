@@ -265,10 +265,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
   private messageTest(): CommitLogOptions['message'] {
     const { flags } = this;
     const patterns = flags.grep?.map((text) =>
-      parsePattern(
-        flags['fixed-strings'] ? text.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&') : text,
-        flags['ignore-case'],
-      ),
+      parsePattern(flags['fixed-strings'] ? RegExp.escape(text) : text, flags['ignore-case']),
     );
     if (patterns === undefined) return undefined;
     const some = flags['all-match'] ? 'every' : 'some';

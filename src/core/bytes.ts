@@ -19,9 +19,7 @@ export function plainBytes({ buffer, byteOffset, byteLength }: Uint8Array): Uint
 const shortRoom = Buffer.allocUnsafeSlow(256);
 
 export function toHex(bytes: Uint8Array): string {
-  if (bytes.length > shortRoom.length) return bufferOf(bytes).toString('hex');
-  shortRoom.set(bytes);
-  return shortRoom.toString('hex', 0, bytes.length);
+  return bytes.toHex();
 }
 
 /** Decodes UTF-8 that this program wrote, without checking it. */

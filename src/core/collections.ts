@@ -1,17 +1,5 @@
 /** Functions on maps, sorted lists and results that the standard library lacks. */
 
-interface Lookup<K, V> {
-  get(key: K): V | undefined;
-  set(key: K, value: V): unknown;
-}
-
-/** The value of `key`. If the map or cache has none, it gets the one that `make` returns. */
-export function getOrInsert<K, V>(map: Lookup<K, V>, key: NoInfer<K>, make: () => NoInfer<V>): V {
-  let value = map.get(key);
-  if (value === undefined) map.set(key, (value = make()));
-  return value;
-}
-
 /** Sets an entry. If the map has `max` entries already, its oldest one goes first. */
 export function setBounded<K, V>(map: Map<K, V>, key: K, value: V, max: number): void {
   if (map.size >= max) map.delete(map.keys().next().value!);
@@ -27,7 +15,7 @@ export function pushTo<K, V>(lists: Map<K, V[]>, key: K, item: V): void {
 
 /** Returns the number that `numbers` has for `key`. Adds a new key with the next unused number. */
 export function internKey<K>(key: K, numbers: Map<K, number>): number {
-  return getOrInsert(numbers, key, () => numbers.size);
+  return numbers.getOrInsertComputed(key, () => numbers.size);
 }
 
 /** Orders by code units, so that the result doesn't depend on a machine's language. */
@@ -113,6 +101,12 @@ export class RecentCache<K, V> {
       [this.old, this.fresh, this.freshWeight] = [this.fresh, new Map<K, V>(), 0];
     if (!this.fresh.has(key)) this.freshWeight += this.weightOf(value);
     this.fresh.set(key, value);
+  }
+
+  getOrInsertComputed(key: K, make: () => V): V {
+    let value = this.get(key);
+    if (value === undefined) this.set(key, (value = make()));
+    return value;
   }
 
   delete(key: K): void {

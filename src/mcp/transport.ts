@@ -7,9 +7,9 @@ import { StdioServerTransport } from '@modelcontextprotocol/server/stdio';
  * still running or queued. This one sends those answers first.
  */
 export class AgentTransport extends StdioServerTransport {
-  private onClosed = (): void => undefined;
+  private readonly whenClosed = Promise.withResolvers<void>();
   /** Also resolves after a failed write or too large a message, when the input hasn't ended. */
-  readonly closed = new Promise<void>((resolve) => (this.onClosed = resolve));
+  readonly closed = this.whenClosed.promise;
   private readonly unanswered = new Set<unknown>();
   private onAllAnswered = (): void => undefined;
   private closing: Promise<void> | undefined;
@@ -40,7 +40,7 @@ export class AgentTransport extends StdioServerTransport {
       if (!process.stdin.readableEnded || this.unanswered.size === 0) resolve();
     })
       .then(() => super.close())
-      .finally(this.onClosed);
+      .finally(this.whenClosed.resolve);
     return this.closing;
   }
 

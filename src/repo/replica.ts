@@ -64,9 +64,9 @@ export interface ReplicaPorts extends ReplicaStatePorts {
 }
 
 export class Replica extends ReplicaState {
-  private noteClosed = (): void => undefined;
+  private readonly whenClosed = Promise.withResolvers<void>();
   /** Resolves when `close` is called, for whatever must end with the replica. */
-  readonly closed = new Promise<void>((resolve) => (this.noteClosed = resolve));
+  readonly closed = this.whenClosed.promise;
   readonly intake: CommitIntake;
   readonly author: CommitAuthor;
   readonly pacer: FoldPacer;
@@ -179,7 +179,7 @@ export class Replica extends ReplicaState {
 
   async close(): Promise<void> {
     if (this.indexCopy.isDue && !this.lock.isHeld) await this.indexCopy.saveAtEnd();
-    this.noteClosed();
+    this.whenClosed.resolve();
     this.lock.release();
     this.ports.storage.close?.();
     await this.tables.close();

@@ -1,5 +1,4 @@
 /** Finds the stored spelling of a typed path, name by name. An exact name wins over one with its key. */
-import { getOrInsert } from '../core/collections.js';
 import { mayHaveOtherSpelling, nameKey, usualSpellings } from '../core/text/nameKey.js';
 import type { View, ViewEntry } from './view.js';
 
@@ -110,7 +109,7 @@ function listedWithKey(
   name: string,
   isExpected = false,
 ): readonly string[] {
-  const listings = getOrInsert(LISTINGS, tree.source, () => new Map<string, Listing>());
+  const listings = LISTINGS.getOrInsertComputed(tree.source, () => new Map<string, Listing>());
   let listing = listings.get(folder);
   if (listing === undefined || (isExpected && !listing.byKey.has(nameKey(name)))) {
     const names = tree.list(folder);

@@ -26,7 +26,7 @@ import { childrenNamed, childrenOf, type Child } from './index/children.js';
 import type { Tables } from './index/tables.js';
 import { liveOpsOnNode, type NodeOp } from './fold/nodeOps.js';
 import { formerTexts, hasFormerTexts } from './index/formerTexts.js';
-import { getOrInsert, lowerBound, RecentCache } from '../core/collections.js';
+import { lowerBound, RecentCache } from '../core/collections.js';
 
 /** A worknode as shown in its folder. */
 export interface ViewEntry {
@@ -113,7 +113,7 @@ export class View {
     for (const folder of united) this.beforeListing?.(folder);
     this.forgetOld();
     const name = nameOf(united);
-    return getOrInsert(this.listed, name, () =>
+    return this.listed.getOrInsertComputed(name, () =>
       this.withNames(united.flatMap((folder) => [...childrenOf(this.tables, folder)])),
     );
   }
@@ -200,7 +200,9 @@ export class View {
     const { placed, shown } = this.fold.node(node);
     if (!shown || placed === null) return null;
     this.forgetOld();
-    const above = getOrInsert(this.folders, placed.parent, () => this.entryOf(placed.parent));
+    const above = this.folders.getOrInsertComputed(placed.parent, () =>
+      this.entryOf(placed.parent),
+    );
     // Only a malicious op puts a worknode into a file or a link. It isn't shown anywhere.
     if (above === null ? placed.parent !== this.root : above.type !== 'folder') return null;
     const folder = above === null ? [this.root] : above.united;

@@ -1,5 +1,5 @@
 /** Writes the files of the program into a private folder, and removes programs that nobody uses. */
-import { createHash, randomUUID } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { brotliDecompressSync, zstdDecompressSync } from 'node:zlib';
@@ -35,7 +35,7 @@ export function readPackedFiles(
   const whole = fs.readFileSync(file);
   const lastLine = whole.subarray(whole.lastIndexOf('\n//') + '\n//'.length);
   const packed = fromBase85(lastLine, packedBytes);
-  if (createHash('sha256').update(packed).digest('hex') !== sha256) return null;
+  if (hash('sha256', packed, 'hex') !== sha256) return null;
   const options = { chunkSize: 1 << 20 };
   const bytes = Buffer.concat([
     zstdDecompressSync(packed.subarray(0, secondStreamAt), options),

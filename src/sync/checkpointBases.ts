@@ -6,7 +6,7 @@
  * A base never changes, so several processes can use it. Only the newest bases stay.
  */
 import { toHex, utf8 } from '../core/bytes.js';
-import { getOrInsert, setBounded } from '../core/collections.js';
+import { setBounded } from '../core/collections.js';
 import { parseJson } from '../core/encoding/json.js';
 import { orNull, WnError } from '../core/errors.js';
 import { SYNC_CHECKPOINT_FILE_BYTES_MAX } from '../core/limits.js';
@@ -41,7 +41,7 @@ export interface BasedVector {
 const byStorage = new WeakMap<BaseStorage, CheckpointBases>();
 
 export function checkpointBasesOf(storage: BaseStorage): CheckpointBases {
-  return getOrInsert(byStorage, storage, () => new CheckpointBases(storage));
+  return byStorage.getOrInsertComputed(storage, () => new CheckpointBases(storage));
 }
 
 class CheckpointBases {

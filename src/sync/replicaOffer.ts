@@ -2,7 +2,6 @@
  * What a replica offers to its peers, worked out once for all sessions of a process: its version
  * vector, and the newest runs, which all followers ask for one after the other.
  */
-import { getOrInsert } from '../core/collections.js';
 import type { LogId } from '../core/model/ids.js';
 import { SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
 import {
@@ -33,7 +32,7 @@ const ANSWERS_KEPT_MAX = 16;
 const offers = new WeakMap<ReplicaState, ReplicaOffer>();
 
 export function offerOf(replica: ReplicaState): ReplicaOffer {
-  return getOrInsert(offers, replica, () => new ReplicaOffer(replica));
+  return offers.getOrInsertComputed(replica, () => new ReplicaOffer(replica));
 }
 
 class ReplicaOffer {

@@ -6,7 +6,6 @@
 import type { CapLookup } from '../caps/attenuate.js';
 import { withoutRecoveryProof } from '../caps/recoveryProof.js';
 import { capLookupFromChain } from '../caps/ticket.js';
-import { getOrInsert } from '../core/collections.js';
 import { hasCode } from '../core/errors.js';
 import { Listeners } from '../core/listeners.js';
 import type { Clock, SecureChannel } from '../core/ports.js';
@@ -176,7 +175,7 @@ export class SharedReplica {
   /** Listeners that are notified in one turn ask the same of the replica, which can't change meanwhile. */
   answerOnce<T>(question: string, answer: () => T): T {
     const answers = this.sharedAnswers;
-    return answers === null ? answer() : (getOrInsert(answers, question, answer) as T);
+    return answers === null ? answer() : (answers.getOrInsertComputed(question, answer) as T);
   }
 
   /** Runs a write that doesn't belong to a session. */

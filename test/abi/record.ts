@@ -2,8 +2,8 @@
  * Writes a folder for `abi.test.ts`, with each feature that the program has, and records what that
  * program shows. Never record a folder again to make a test pass.
  *
- *   npx tsx test/abi/record.ts FOLDER          with the built program of this checkout
- *   npx tsx test/abi/record.ts FOLDER COMMIT   with that of an earlier commit
+ *   node --import ./scripts/typescript.mjs test/abi/record.ts FOLDER          with the built program of this checkout
+ *   node --import ./scripts/typescript.mjs test/abi/record.ts FOLDER COMMIT   with that of an earlier commit
  */
 import assert from 'node:assert/strict';
 import {

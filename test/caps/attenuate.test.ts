@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
-import * as crypto from 'node:crypto';
 import * as fc from 'fast-check';
-import { fromHex } from '../../src/core/bytes.js';
 import type { Signer } from '../../src/core/model/crypto.js';
 import { CAP_DEPTH_MAX, CAP_SIGNATURES_CACHED_MAX } from '../../src/core/limits.js';
 import { RIGHT_BITS, parseRights } from '../../src/caps/acts.js';
@@ -188,11 +186,6 @@ describe('caps/attenuate', () => {
     const universal = Uint8Array.of(1, ...new Uint8Array(63));
     const cap: Cap = { ...toAlice.cap, iss: identity, prf: ROOT_CAP.id };
     const id = capId(encodeCap(cap));
-    const x = Buffer.from(identity, 'hex').toString('base64url');
-    const key = crypto.createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
-    // The OpenSSL of Node.js 20 accepts it. Some later ones refuse it by themselves.
-    if (process.versions.openssl.startsWith('3.0.'))
-      assert.ok(crypto.verify(null, fromHex(id), key, universal), 'OpenSSL accepts it');
     assert.ok(!isSignedByIssuer({ id, cap, sig: universal }));
     // Not even if a careless creator granted a capability to that key.
     const holder: SignedCap = {

@@ -1,5 +1,5 @@
 /**
- * Writes test/vectors/caps.json: `npx tsx test/caps/make-vectors.ts`. Keys, nonces and signatures
+ * Writes test/vectors/caps.json: `node --import ./scripts/typescript.mjs test/caps/make-vectors.ts`. Keys, nonces and signatures
  * derive from fixed seeds. So a run changes the file only if the format or this list has changed.
  * Each invalid case has one fault.
  */

@@ -150,11 +150,12 @@ describe('the automatic commit of a note that is saved after a pull', function (
     ['Vim has opened the note again after the save', 'b0VIM 9.1', -1, true],
     ['nano has renewed its lock', 'b0nano 8.4', 1, true],
   ] as const) {
-    it(`${isRestored ? 'restores it' : 'is as it was saved'} if ${what}`, async function () {
-      const [note, swap] = ['note.md', '.note.md.swp'].map((name) => join(lap.folder, name));
+    it(`${isRestored ? 'restores it' : 'is as it was saved'} if ${what}`, async () => {
+      const note = join(lap.folder, 'note.md');
+      const swap = join(lap.folder, '.note.md.swp');
       // File times are coarse, and the new lock must be told from the old one.
       const { birthtimeMs } = statSync(note);
-      if (birthtimeMs === 0) this.skip();
+      assert.ok(birthtimeMs > 0, 'the disk keeps no birth times');
       while (statSync(swap).birthtimeMs < birthtimeMs + 50) {
         lap.remove('.note.md.swp');
         lap.write('.note.md.swp', lock);

@@ -9,9 +9,8 @@ export function tempFolder(): string {
   return fs.mkdtempSync(join(fs.realpathSync.native(tmpdir()), 'wn-test-'));
 }
 
-/** Keeps the modes of folders. Without a filter, Node.js 22 and 24 open each new folder to all users. */
 export function copyFolder(from: string, to: string, options: fs.CopySyncOptions = {}): void {
-  fs.cpSync(from, to, { recursive: true, filter: () => true, ...options });
+  fs.cpSync(from, to, { recursive: true, ...options });
 }
 
 /** On Windows, a file that is still being closed keeps its folder. `npm test` removes that later. */

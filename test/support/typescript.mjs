@@ -1,13 +1,15 @@
-/**
- * Lets Node import TypeScript; `.mocharc.json` names this file. The tests don't use tsx, because tsx
- * adds a call that names each closure when it is made, which slows the product's code down.
- */
-import { registerHooks } from 'node:module';
+/** Like `scripts/typescript.mjs`, with the sources as tests need them. `.mocharc.json` names this file. */
+import { readFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
+import { withAssignableThresholds } from './assignable.mjs';
 
-// The product's worker threads inherit Node's options, but run the built program.
-if (isMainThread) {
-  process.setSourceMapsEnabled(true);
-  const { resolve, load } = await import('./typescriptHooks.mjs');
-  registerHooks({ resolve, load });
+/** A file with a planted fault; see `sourceWithFault` in `test/world/load.ts`. */
+const PLANTED = JSON.parse(process.env.PLANTED ?? 'null');
+
+export function sourceForTests(file) {
+  const written = file === PLANTED?.path ? PLANTED.contents : readFileSync(file, 'utf8');
+  return withAssignableThresholds(file, written);
 }
+
+if (isMainThread)
+  (await import('../../scripts/typescriptHooks.mjs')).registerTypeScript(sourceForTests);

@@ -3,7 +3,6 @@
  * knows all servers before any of them has called it (docs/design/reports.md).
  */
 import { fromHex, toHex } from '../../core/bytes.js';
-import { getOrInsert } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { DeviceId, LogId } from '../../core/model/ids.js';
 import { followedTagName } from '../../repo/config/api.js';
@@ -36,14 +35,17 @@ export function announcements(
   device?: DeviceId,
 ): ReadonlyMap<string, FollowAnnouncement> {
   const { history } = replica;
-  const byLog = getOrInsert(scanned, replica, () => new Map());
+  const byLog = scanned.getOrInsertComputed(replica, () => new Map());
   const newest = new Map<string, FollowAnnouncement>();
   for (const [log, seq] of frontierNow(history)) {
     if (device === undefined ? history.isRunnerLog(log) : history.log(log)?.dev !== device)
       continue;
     const head = history.record({ log, seq })?.id ?? '';
     if (byLog.get(log)?.[0] !== head) byLog.delete(log);
-    const [, found] = getOrInsert(byLog, log, () => [head, scanLog(replica, log, seq)] as const);
+    const [, found] = byLog.getOrInsertComputed(
+      log,
+      () => [head, scanLog(replica, log, seq)] as const,
+    );
     for (const each of found)
       if (each.hlc > (newest.get(serverKey(each))?.hlc ?? -1n)) newest.set(serverKey(each), each);
   }

@@ -1,7 +1,6 @@
 /** What tells apart the servers that share a device key (docs/design/reports.md). */
 import { realpathSync } from 'node:fs';
 import { toHex, utf8 } from '../../core/bytes.js';
-import { getOrInsert } from '../../core/collections.js';
 import { decodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { orNull, rethrowIfBug, tryOr } from '../../core/errors.js';
 import { hash } from '../../core/model/crypto.js';
@@ -25,7 +24,7 @@ const records = new WeakMap<Repository, PlaceRecord | null>();
 
 /** The host name doesn't count, because each new container has another. */
 export function placeOf(repository: Repository): string {
-  return getOrInsert(places, repository, () => placeOn(SYSTEM.machine.id(), repository));
+  return places.getOrInsertComputed(repository, () => placeOn(SYSTEM.machine.id(), repository));
 }
 
 /** Stored announcements may have this place, which lacks the machine id. */

@@ -8,7 +8,6 @@ import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import { requestOfEntry } from '../../consensus/purge/eraseLedger.js';
 import { decodeCapsOrNull } from '../../consensus/strong/authority.js';
-import { getOrInsert } from '../../core/collections.js';
 import { hlcMs, showWallTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { elsewhere, shell, wn, workspacePath } from '../../core/hints/commandLine.js';
@@ -117,7 +116,7 @@ async function ticketUses(replica: Replica): Promise<readonly TicketUse[]> {
   const note = (ticket: SignedCap | null, runner: SignedCap | null, atMs: number): void => {
     if (ticket === null || runner === null || !isRunnerCap(runner.cap)) return;
     const first = { ticket, runner, firstMs: atMs, lastMs: atMs };
-    const use = getOrInsert(search.uses, ticket.id, () => first);
+    const use = search.uses.getOrInsertComputed(ticket.id, () => first);
     use.firstMs = Math.min(use.firstMs, atMs);
     use.lastMs = Math.max(use.lastMs, atMs);
   };

@@ -128,8 +128,7 @@ export class VoterCommits {
   ): Promise<boolean> {
     const [synced, failed] = [new Set<MemberId>(), new Set<MemberId>()];
     const over = new AbortController();
-    let succeed!: (isDone: true) => void;
-    const enough = new Promise<true>((resolve) => (succeed = resolve));
+    const { promise: enough, resolve: succeed } = Promise.withResolvers<true>();
     const check = async (): Promise<void> => {
       if (await this.shared.read(() => isEnough(synced))) succeed(true);
     };

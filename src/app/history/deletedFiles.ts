@@ -1,5 +1,4 @@
 /** Chooses the deleted files that a restore means, and the state from which each comes back. */
-import { getOrInsert } from '../../core/collections.js';
 import { pathMatcher } from '../../core/text/pathPattern.js';
 import { commitsOfChange } from '../../repo/history/api.js';
 import { stateAtMoment, type Moment } from '../../repo/past/api.js';
@@ -109,8 +108,7 @@ export class DeletedFiles {
   private changeOf({ commit }: Pick<Deletion, 'commit'>): string {
     if ('index' in commit) return `strong ${commit.index}`;
     const key = `${commit.log} ${commit.seq}`;
-    return getOrInsert(
-      this.#changes,
+    return this.#changes.getOrInsertComputed(
       key,
       () => `${commit.log} ${commitsOfChange(this.replica.history, commit)[0]?.seq}`,
     );

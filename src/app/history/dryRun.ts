@@ -2,7 +2,6 @@
  * Finds out what a sync would send and receive. Commits that reach the repository would show in the
  * files at the next command, so this pulls into a copy of the repository, and then deletes the copy.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { EXIT, rethrowIfBug } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { makeScratchCopy, removeScratchCopy } from '../../node/disk/scratchCopy.js';
@@ -256,15 +255,15 @@ function changesByAuthor(
     const { dev = '', firstSeq = 0 } = history.log(range.log) ?? {};
     const commits = commitsInRange({ ...range, first: Math.max(range.first, firstSeq) });
     const live = commits.filter((ref) => history.record(ref)?.state === 'live');
-    getOrInsert(byAuthor, dev, () => []).push(
-      changesIn(versions, stretchesOf(versions, live, null)),
-    );
+    byAuthor
+      .getOrInsertComputed(dev, () => [])
+      .push(changesIn(versions, stretchesOf(versions, live, null)));
   }
   for (const index of strong.toSorted((a, b) => a - b)) {
     const commit = replica.strong.history.commit(index);
-    getOrInsert(byAuthor, commit.author, () => []).push(
-      changesOf(versions, commit, { only: null, withParts: false }),
-    );
+    byAuthor
+      .getOrInsertComputed(commit.author, () => [])
+      .push(changesOf(versions, commit, { only: null, withParts: false }));
   }
   const authors = [...byAuthor].map(([device, parts]): ChangesOfAuthor => {
     const diffs = (function* () {

@@ -33,22 +33,18 @@ export interface PairingInvitationOptions<Result> extends PairingSide {
 }
 
 export class PairingInvitation<Result> {
+  private readonly ending = Promise.withResolvers<Result>();
   /** Settles with the outcome of `admit`. Rejects with `denied` or `expired` if nobody joined. */
-  readonly outcome: Promise<Result>;
+  readonly outcome = this.ending.promise;
   readonly expiresMs: number;
   private readonly channels = new Set<PairingChannel>();
   private readonly silent = new Set<PairingChannel>();
   private triesLeft = PAIRING_TRIES_MAX;
   private triesRunning = 0;
   private state: 'open' | 'admitting' | 'spent' | 'ended' = 'open';
-  private resolve: (result: Result) => void = () => undefined;
-  private reject: (error: unknown) => void = () => undefined;
   private readonly cancelTimer: () => void;
 
   constructor(private readonly options: PairingInvitationOptions<Result>) {
-    this.outcome = new Promise((resolve, reject) => {
-      [this.resolve, this.reject] = [resolve, reject];
-    });
     this.expiresMs = options.clock.wallMs() + PAIRING_LIFETIME_MS;
     this.cancelTimer = options.clock.after(PAIRING_LIFETIME_MS, () => this.end(expiredError()));
   }
@@ -70,7 +66,7 @@ export class PairingInvitation<Result> {
 
   /** Ends the invitation with this error, and disconnects all callers. */
   end(error: unknown): void {
-    this.reject(error);
+    this.ending.reject(error);
     this.stop();
   }
 
@@ -129,7 +125,7 @@ export class PairingInvitation<Result> {
     this.state = 'admitting';
     const result = await this.options.admit(channel, key, () => this.spend());
     if (result !== null) {
-      this.resolve(result);
+      this.ending.resolve(result);
       this.stop();
     } else if (this.state === 'admitting') this.state = 'open';
   }

@@ -4,7 +4,6 @@
  * mailboxes.
  */
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
-import { getOrInsert } from '../../core/collections.js';
 import { hasCode, hasReason, type WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -173,8 +172,8 @@ async function withMailbox<T>(
   const mailbox = deriveMailboxKeys(seed, from, to, replica.ws);
   if (mailbox === null) return null;
   const name = `${showRelayLocation(relay)}/${mailbox.key.publicKey}`;
-  const byMailbox = getOrInsert(uselessIn, replica, () => new Map());
-  const useless = getOrInsert(byMailbox, name, () => new Map<string, string>());
+  const byMailbox = uselessIn.getOrInsertComputed(replica, () => new Map());
+  const useless = byMailbox.getOrInsertComputed(name, () => new Map<string, string>());
   const greeted = await greetRelay(context.network, relay);
   try {
     return await use({ mailbox, seed, open: await openMailbox(greeted, mailbox.key), useless });

@@ -1,5 +1,4 @@
 /** Chooses what this copy says and asks about deliveries in a session, and remembers who has heard it. */
-import { getOrInsert } from '../../core/collections.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   ReportExchange,
@@ -58,7 +57,7 @@ export async function fetchingAllReports<T>(
 
 /** By the names of remotes. */
 export function remotesReportedTo(repository: Repository): Map<string, ReportedTo> {
-  return getOrInsert(reportedTo, repository, () => new Map());
+  return reportedTo.getOrInsertComputed(repository, () => new Map());
 }
 
 /** Call this after each session that has got as far as the greetings. */

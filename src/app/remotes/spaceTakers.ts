@@ -3,7 +3,6 @@
  * no longer fits is often another one: a small spreadsheet, after a video has used up the quota.
  */
 import { posix } from 'node:path';
-import { getOrInsert } from '../../core/collections.js';
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import {
@@ -129,7 +128,7 @@ export async function measureFiles(
   const files = new Map<NodeId, FileSpace>();
   const add = (node: NodeId, isCurrent: boolean, bytes: number, refused: number): void => {
     const none = { node, current: 0, old: 0, refusedCurrent: 0, refusedOld: 0 };
-    const file = getOrInsert(files, node, () => none);
+    const file = files.getOrInsertComputed(node, () => none);
     file[isCurrent ? 'current' : 'old'] += bytes;
     file[isCurrent ? 'refusedCurrent' : 'refusedOld'] += refused;
   };
@@ -157,7 +156,7 @@ async function readHistory(replica: Replica, sent: Frontier | null) {
   const { history, fold } = replica;
   const versions = new Map<NodeId, Map<string, BlobRef>>();
   const addVersion = ({ node, ref }: BlobWrite): void =>
-    void getOrInsert(versions, node, () => new Map()).set(ref.hash, ref);
+    void versions.getOrInsertComputed(node, () => new Map()).set(ref.hash, ref);
   const texts = new Map<NodeId, { bytes: number; unsent: number }>();
   const unsentBlobs = new Set<string>();
   for (const at of commitsBeyond(history, frontierNow(history), new Map())) {
@@ -170,7 +169,7 @@ async function readHistory(replica: Replica, sent: Frontier | null) {
     for (const op of groups.flatMap((group) => group?.ops ?? [])) {
       if (op.op !== 'text') continue;
       const bytes = op.runs.reduce((sum, [, text]) => sum + String(text).length, 0);
-      const text = getOrInsert(texts, op.node, () => ({ bytes: 0, unsent: 0 }));
+      const text = texts.getOrInsertComputed(op.node, () => ({ bytes: 0, unsent: 0 }));
       text.bytes += bytes;
       if (isUnsent) text.unsent += bytes;
     }

@@ -2,7 +2,6 @@
  * Identifies the holder of a capability: a device, the recovery key, or a ticket. Uses local data
  * only.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
@@ -30,7 +29,7 @@ export class CapHolderLookup {
   }
 
   kindOf(key: DeviceId): HolderKind {
-    return getOrInsert(this.kinds, key, () => this.findKind(key));
+    return this.kinds.getOrInsertComputed(key, () => this.findKind(key));
   }
 
   /**

@@ -5,7 +5,6 @@
  */
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
-import { getOrInsert } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { SYNC_ABSENT_BLOBS_MAX } from '../../core/limits.js';
 import { showDevice, showId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
@@ -43,7 +42,7 @@ export class AnchorPeers {
   look(workspace: WorkspaceId): void {
     if (this.isStopping) return;
     const peers = () => new WorkspacePeers(this.options, workspace);
-    getOrInsert(this.byWorkspace, workspace, peers).look();
+    this.byWorkspace.getOrInsertComputed(workspace, peers).look();
   }
 
   /** For a workspace that is no longer hosted. */
@@ -159,7 +158,7 @@ class WorkspacePeers {
       await follower.stop();
     }
     for (const peer of peers)
-      getOrInsert(followers, peer.device, () => this.newFollower(hosted, peer)).wake();
+      followers.getOrInsertComputed(peer.device, () => this.newFollower(hosted, peer)).wake();
   }
 
   private release(): void {

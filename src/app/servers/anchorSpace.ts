@@ -1,5 +1,4 @@
 /** Shares an anchor's disk among its workspaces: their sizes, their quotas, and the spare file. */
-import { getOrInsert } from '../../core/collections.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import type { Clock } from '../../core/ports.js';
 import type { Room, RoomPort } from '../../core/model/room.js';
@@ -71,7 +70,7 @@ export class AnchorSpace {
   private bytesOf(workspace: WorkspaceId): number {
     const startMs = this.clock.monotonicMs();
     if (startMs >= (this.sizes.get(workspace)?.validUntilMs ?? 0)) this.sizes.delete(workspace);
-    return getOrInsert(this.sizes, workspace, () => {
+    return this.sizes.getOrInsertComputed(workspace, () => {
       const bytes = folderBytes(this.folder.locate(workspace).data);
       const nowMs = this.clock.monotonicMs();
       const pauseMs = Math.max(MEASURING_PAUSE_MS_MIN, (nowMs - startMs) * MEASURING_PAUSE_FACTOR);

@@ -2,7 +2,6 @@
  * Tracks the callers that are connected to an anchor, and limits their rates. All connections of a
  * device share one limit, so that opening more connections doesn't raise it.
  */
-import { getOrInsert } from '../../core/collections.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Clock } from '../../core/ports.js';
 import { TokenBucket } from '../../sync/tokenBucket.js';
@@ -52,7 +51,7 @@ export class CallerRateLimiter {
     origin: Pick<Caller, 'from' | 'isLinked'>,
     onBytes: (count: number) => void,
   ): Caller {
-    const limits = getOrInsert(this.limits, device, () => ({
+    const limits = this.limits.getOrInsertComputed(device, () => ({
       bytes: new TokenBucket(this.clock, this.config.bytes),
       signatures: new TokenBucket(this.clock, this.config.signatures),
       connections: 0,

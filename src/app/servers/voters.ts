@@ -5,7 +5,6 @@
  * ledger is damaged or has forked starts again by itself, once a sync has repaired that. So does one
  * that has met a write error or a damaged index.
  */
-import { getOrInsert } from '../../core/collections.js';
 import {
   hasCode,
   isBadSector,
@@ -240,7 +239,7 @@ export class AnchorVoters {
       if (!this.stopping.signal.aborted)
         await this.options.workspaces.use(workspace, (shared) => this.eraseNow(workspace, shared));
     };
-    return getOrInsert(this.erasing, workspace, () =>
+    return this.erasing.getOrInsertComputed(workspace, () =>
       erase().finally(() => this.erasing.delete(workspace)),
     );
   }

@@ -3,7 +3,7 @@
  * write names the version that it replaced, so grouping the writes by that version finds all races
  * without comparing pairs. Sets and counters have no races. `patterns.ts` interprets the races.
  */
-import { getOrInsert, pushTo } from '../../core/collections.js';
+import { pushTo } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { stampedOps } from '../../core/model/commit.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
@@ -91,7 +91,7 @@ function readCommits({ history, fold }: Replica): {
     for (const stamped of stampedOps(commit, fold.groups.of(commit))) {
       const { op, time } = stamped;
       if (op.op === 'create') created.add(nodeAffectedByOp(commit, stamped));
-      if (op.op === 'text') getOrInsert(editedTexts, op.node, () => new Set()).add(log);
+      if (op.op === 'text') editedTexts.getOrInsertComputed(op.node, () => new Set()).add(log);
       if (op.op !== 'field' || op.type !== register.number || op.path.length > 1) continue;
       const [field] = op.path;
       const arg = orNull(() => register.decode(op.arg, log));

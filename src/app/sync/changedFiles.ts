@@ -1,5 +1,4 @@
 /** Finds the files that some commits changed, and those in which several people's changes meet. */
-import { getOrInsert } from '../../core/collections.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import {
   commitKey,
@@ -59,7 +58,7 @@ export function combinedPaths(replica: Replica, nodes: Iterable<NodeId>): readon
     if (touches.size < 2 || view.typeOf(node) === 'folder') return false;
     const refs = [...touches].map(([log, seq]) => ({ log, seq }));
     const newest = refs.reduce((a, b) => (timeOf(a) >= timeOf(b) ? a : b));
-    const past = getOrInsert(pasts, commitKey(newest), () => history.frontierOf(newest));
+    const past = pasts.getOrInsertComputed(commitKey(newest), () => history.frontierOf(newest));
     return refs.some((ref) => !includes(past, ref));
   };
   return [...nodes].flatMap((node) => (isCombined(node) ? (view.pathOf(node) ?? []) : [])).sort();

@@ -108,15 +108,13 @@ class UpProcess {
   private addresses = machineAddresses();
   private writtenInfo = '';
   /** Resolves once the process has tried to open each workspace. */
-  private readonly opened: Promise<void>;
-  private onOpened = (): void => undefined;
+  private readonly opened = Promise.withResolvers<void>();
 
   constructor(
     private readonly context: Context,
     private readonly registry: UpRegistry,
     private readonly options: UpProcessOptions,
   ) {
-    this.opened = new Promise((resolve) => (this.onOpened = resolve));
     this.wakeUp = new WakeableSleep(context.clock);
     const report = errorReporter(context);
     const dated: ErrorReporter = (error) => {
@@ -138,7 +136,7 @@ class UpProcess {
     interruption.signal.addEventListener('abort', () => wakeUp.ring());
     try {
       await context.trimMemory?.();
-      await this.begin().finally(this.onOpened);
+      await this.begin().finally(this.opened.resolve);
       watch.follow(new Set([REGISTERED_FOLDER]));
       while (!interruption.signal.aborted && this.slots.size > 0) {
         const beforeMs = clock.wallMs();
@@ -303,7 +301,7 @@ class UpProcess {
     const greeting = await readGreeting(channel, context.clock, context.interruption.signal);
     if ('fault' in greeting) return;
     // A caller would take a refusal for final, though its workspace is only being opened.
-    await this.opened;
+    await this.opened.promise;
     const workspace = this.workspaceAt(device, greeting.hello.workspace);
     if (workspace !== null) return workspace.answer(greeting.channel, from, 'address');
     // Not in the log, which strangers could otherwise fill.

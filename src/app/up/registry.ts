@@ -3,7 +3,7 @@
  * file of its own, so that commands can add and remove workspaces at the same time. The process
  * watches the folder, and needs no other messages.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex, utf8 } from '../../core/bytes.js';
@@ -114,7 +114,7 @@ export class UpRegistry {
 }
 
 function pathOf({ root }: Registration): string {
-  return `${REGISTERED_FOLDER}/${createHash('sha256').update(root).digest('hex').slice(0, 32)}.json`;
+  return `${REGISTERED_FOLDER}/${hash('sha256', root, 'hex').slice(0, 32)}.json`;
 }
 
 const LOCK_RETRY = { backOff: { firstMs: 20, maxMs: 200 }, retryIf: () => true, forMs: 1_000 };

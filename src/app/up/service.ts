@@ -2,7 +2,7 @@
  * Has the system keep `wn up --service` running: one service for each `WN_HOME`. The system starts
  * the process again unless it exits with 0, so after a crash and after an upgrade.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { closeSync, openSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { tryOr } from '../../core/errors.js';
@@ -108,7 +108,7 @@ function serviceName(env: Env): string {
 }
 
 function shortHash(path: string): string {
-  return createHash('sha256').update(path).digest('hex').slice(0, 16);
+  return hash('sha256', path, 'hex').slice(0, 16);
 }
 
 /** Runs in the device's folder, so that it doesn't keep a workspace's disk from being ejected. */

@@ -1,6 +1,5 @@
 /** The connections of a warm workspace between two commands. */
 import { statSync } from 'node:fs';
-import { getOrInsert } from '../../core/collections.js';
 import { orNull, tryOr } from '../../core/errors.js';
 import { userHomeFolder } from '../../node/home.js';
 import { readHostSettings } from '../../node/ssh/hostSettings.js';
@@ -100,7 +99,7 @@ export class KeptLinks implements LinkKeeper {
   async isAlive(url: string): Promise<boolean> {
     const { command } = this;
     if (command === null || !(this.has(url) || this.wants(url))) return false;
-    return getOrInsert(command.checks, url, async () => {
+    return command.checks.getOrInsertComputed(url, async () => {
       const kept = this.byUrl.get(url);
       const [destination, hasAnswered] = await Promise.all([
         destinationOf(command, url),

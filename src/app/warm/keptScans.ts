@@ -157,8 +157,7 @@ class ChangeMonitor {
     const { clock, watchFolders } = this.world;
     const name = `cookie-${process.pid}-${++cookieCount}`;
     const file = join(this.cookieFolder, name);
-    let settle: (hasArrived: boolean) => void;
-    const arrival = new Promise<boolean>((resolve) => (settle = resolve));
+    const { promise: arrival, resolve: settle } = Promise.withResolvers<boolean>();
     const watch = watchFolders(this.cookieFolder, (path) => path === name && settle(true));
     // A busy machine may run the timer before the event loop has read any notification.
     const giveUp = (): void => void (cancelTimer = clock.after(0, () => settle(false)));

@@ -1,5 +1,4 @@
 /** What the warm process keeps of each workspace, and for how long. It holds none of their files open. */
-import { getOrInsert } from '../../core/collections.js';
 import { every } from '../../core/retry.js';
 import { realPathOrNull } from '../../node/disk/nativePaths.js';
 import { isTerminalOpen } from '../../node/tty.js';
@@ -81,7 +80,7 @@ export class WarmWorkspaces {
     const { context, byPlace } = this;
     const place = JSON.stringify([location.root, location.data]);
     const create = (): WarmWorkspace => new WarmWorkspace(context, location, this.cookieFolder);
-    const workspace = getOrInsert(byPlace, place, create);
+    const workspace = byPlace.getOrInsertComputed(place, create);
     workspace.cancelTimer();
     workspace.isInUse = true;
     try {

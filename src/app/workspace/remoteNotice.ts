@@ -1,5 +1,4 @@
 /** In Git, `origin/main` is what a fetch has brought. Here only a sync moves it, so `wn` says so. */
-import { getOrInsert } from '../../core/collections.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { notice, type Context } from './context.js';
@@ -12,7 +11,7 @@ export async function explainRemoteRevision(
   { remote }: { readonly remote?: string },
 ): Promise<void> {
   if (remote === undefined) return;
-  const names = getOrInsert(explained, context, () => new Set<string>());
+  const names = explained.getOrInsertComputed(context, () => new Set<string>());
   if (names.has(remote)) return;
   names.add(remote);
   await notice(

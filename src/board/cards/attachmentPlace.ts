@@ -1,5 +1,5 @@
 /** Chooses the path of a file that is added to a note, and writes the link to it. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
@@ -36,7 +36,7 @@ export function attachmentName(given: string, key: string): AttachmentName {
   const ending = /(\.tar)?\.[a-z\d]{1,16}$/i.exec(name)?.[0] ?? '';
   const words = name.slice(0, name.length - ending.length).match(/[\p{L}\p{M}\p{N}]+/gu);
   const stem = [...(words ?? ['file']).join(' ')].slice(0, STEM_CHARS_MAX).join('').trimEnd();
-  const suffix = createHash('sha256').update(key).digest('hex').slice(0, SUFFIX_CHARS);
+  const suffix = hash('sha256', key, 'hex').slice(0, SUFFIX_CHARS);
   return {
     file: `${stem.replaceAll(' ', '-')}-${suffix}${ending.toLowerCase()}`,
     label: stem + ending.toLowerCase(),

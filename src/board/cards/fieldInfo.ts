@@ -1,5 +1,4 @@
 /** Describes the fields that `wn.yaml` declares, for the board's forms and columns. */
-import { getOrInsert } from '../../core/collections.js';
 import { isMap, isScalar, toJson, type FieldValue } from '../../tree/fields/field.js';
 import type { FieldSpec } from '../../tree/fields/fieldSpec.js';
 import type { Schema } from '../../tree/fields/schema.js';
@@ -14,7 +13,7 @@ const STATUSES = ['todo', 'doing', 'done'];
 export function declaredFields({ types }: Schema): readonly FieldInfo[] {
   const fields = new Map<string, FieldInfo>();
   for (const [name, spec] of types.flatMap((type) => [...type.fields]))
-    getOrInsert(fields, name, () => fieldInfo(name, spec));
+    fields.getOrInsertComputed(name, () => fieldInfo(name, spec));
   if (fields.has(STATUS)) return [...fields.values()];
   return [{ name: STATUS, kind: 'register', values: STATUSES }, ...fields.values()];
 }

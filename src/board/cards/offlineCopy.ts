@@ -1,5 +1,5 @@
 /** Decides what a browser keeps for use without a network, and tells it what has changed. */
-import { getOrInsert, memoize } from '../../core/collections.js';
+import { memoize } from '../../core/collections.js';
 import { showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Schema } from '../../tree/fields/schema.js';
@@ -88,7 +88,7 @@ export class CopyReader {
     const { replica, work } = repository;
     this.schema = work.schemaInForce();
     this.cards = new CardReader(replica, this.schema);
-    this.plan = getOrInsert(plans, all, () => planCopy(replica, this.schema, all));
+    this.plan = plans.getOrInsertComputed(all, () => planCopy(replica, this.schema, all));
     this.mayEditAll = replica.author.may(['write'], [replica.root]);
   }
 
@@ -159,7 +159,7 @@ export class CopyReader {
       shortDigest(JSON.stringify(formFields(this.schema, path, new Map())));
     const rest = [
       file.digest,
-      getOrInsert(this.declarations, type, digestOfType),
+      this.declarations.getOrInsertComputed(type, digestOfType),
       this.mayEditAll || replica.author.may(['write'], [node]),
       summary.claimedBy && claimOnCard(this.repository, file.entry),
       this.cards.conflictsOf(node).map((conflict) => toCardConflict(replica, conflict)),

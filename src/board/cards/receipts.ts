@@ -3,7 +3,7 @@
  * a key, and the salt of the change's commit begins with a hash of that key. So the commit is its
  * own receipt, and no crash can leave one without the other.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { toHex } from '../../core/bytes.js';
 import { stampedOps } from '../../core/model/commit.js';
 import { hlcFromMs } from '../../core/model/hlc.js';
@@ -100,5 +100,5 @@ export class ChangeReceipts {
 }
 
 function markOf(key: string): Uint8Array {
-  return createHash('sha256').update(`wn/board-change/1 ${key}`).digest().subarray(0, MARK_BYTES);
+  return hash('sha256', `wn/board-change/1 ${key}`, 'buffer').subarray(0, MARK_BYTES);
 }

@@ -1,5 +1,4 @@
 /** Reads the roster, wherever its records are stored. Each question reads only a few records. */
-import { getOrInsert } from '../../core/collections.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import type { CapId, DeviceId } from '../../core/model/ids.js';
 import { decodeKnownCap, type ReceivedCap, type SignedCap } from '../cap.js';
@@ -25,7 +24,12 @@ const decoded = new WeakMap<Enrolment, SignedCap>();
 /** The enrolled capability, with its `enrolment`. */
 export function capOfEnrolment(enrolment: Enrolment): SignedCap {
   const { id, cap, sig } = enrolment;
-  return getOrInsert(decoded, enrolment, () => ({ id, cap: decodeKnownCap(cap), sig, enrolment }));
+  return decoded.getOrInsertComputed(enrolment, () => ({
+    id,
+    cap: decodeKnownCap(cap),
+    sig,
+    enrolment,
+  }));
 }
 
 export class Roster implements EnrolmentLookup {

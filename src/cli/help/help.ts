@@ -146,10 +146,7 @@ export function topicHelp({ name, summary, blocks }: HelpTopic): string {
 /** The text of `wn help update`. The installed package has no guides, so hints point here. */
 export function updateHelp(version: string): string {
   const steps = list([
-    [
-      '1.',
-      'Read the table of upgrade steps in docs/reference/versions.md, in the repository of wn.',
-    ],
+    ['1.', 'Read the steps for each release after yours in CHANGELOG.md, in the repository of wn.'],
     [
       '2.',
       'On each machine, install the new version: npm install -g --prefix ~/.local --allow-git=root GIT-URL#TAG',

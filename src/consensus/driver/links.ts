@@ -5,7 +5,6 @@
  *
  *   greeting = [member, id, seat]      the dialler, then the id and seat that it wants to reach
  */
-import { getOrInsert } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { id, record, uint } from '../../core/encoding/codec.js';
 import { rethrowIfBug } from '../../core/errors.js';
@@ -76,7 +75,7 @@ export class MemberLinks {
   }
 
   private link(member: Member): Link {
-    return getOrInsert(this.links, member.id, () => new Link(member, this.options));
+    return this.links.getOrInsertComputed(member.id, () => new Link(member, this.options));
   }
 }
 

@@ -3,7 +3,6 @@
  * one transition that the driver leaves by itself. The result must equal Raft's for `toRaftChanges`
  * with an explicit transition. `authority.ts` checks the right to change it.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import {
   id,
@@ -73,7 +72,7 @@ export function loneVoterConfiguration(index: number, voter: Member): Configurat
 const hashes = new WeakMap<Configuration, Uint8Array>();
 
 export function configurationHash(configuration: Configuration): Uint8Array {
-  return getOrInsert(hashes, configuration, () =>
+  return hashes.getOrInsertComputed(configuration, () =>
     hash('wn/strong-config/1', encodeCanonical(CONFIGURATION_CODEC.encode(configuration))),
   );
 }

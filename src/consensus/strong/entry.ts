@@ -2,7 +2,6 @@
  * Entries of the strong log: encoding of their data, the hash chain, and the leaves of the Merkle
  * tree.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import {
   bytes,
@@ -41,7 +40,9 @@ export function encodeEntryData(timeMs: number, signed: SignedRequest): Uint8Arr
 
 /** Throws `invalid`. */
 export function decodeEntryData(data: Uint8Array): EntryData {
-  return getOrInsert(known, data, () => DATA.decode(decodeCanonical(data, STRONG_ENTRY_BYTES_MAX)));
+  return known.getOrInsertComputed(data, () =>
+    DATA.decode(decodeCanonical(data, STRONG_ENTRY_BYTES_MAX)),
+  );
 }
 
 /** Frees the decoded form, which is ten times as large as the data. */

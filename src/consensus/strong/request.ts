@@ -3,7 +3,7 @@
  * of a Merkle tree of their ids. A request carries its inclusion path. `evaluate.ts` computes
  * outcomes.
  */
-import { setBounded, getOrInsert } from '../../core/collections.js';
+import { setBounded } from '../../core/collections.js';
 import {
   asArray,
   asBytes,
@@ -185,7 +185,7 @@ export interface ParsedRequest {
 const opened = new WeakMap<SignedRequest, ParsedRequest>();
 
 export function parseSignedRequest(signed: SignedRequest): ParsedRequest {
-  return getOrInsert(opened, signed, () => {
+  return opened.getOrInsertComputed(signed, () => {
     const id = requestIdBytes(signed.bytes);
     const request = nullIfInvalid(() => decodeRequest(signed.bytes));
     const isSigned = request !== null && isSignedBy(request.author, id, signed);

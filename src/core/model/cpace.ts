@@ -3,7 +3,7 @@
  * CPACE-RISTR255-SHA512 in the initiator-responder setting. Two sides with the same password get
  * the same key. A side without it can test one guess in each run, and an eavesdropper none.
  */
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
+import { hash, createHmac, timingSafeEqual } from 'node:crypto';
 import { ristretto255, ristretto255_hasher } from '@noble/curves/ed25519.js';
 import { concat, toHex, utf8 } from '../bytes.js';
 import { assert, tryOr } from '../errors.js';
@@ -97,5 +97,5 @@ function leb128(value: number): readonly number[] {
 }
 
 function sha512(...parts: readonly Uint8Array[]): Uint8Array {
-  return createHash('sha512').update(concat(parts)).digest();
+  return hash('sha512', concat(parts), 'buffer');
 }

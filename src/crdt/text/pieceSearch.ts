@@ -2,7 +2,7 @@
  * Searches several versions of a text for many pieces. A merge with thousands of conflicts asks for each
  * piece in each version. So a long version is read once for all pieces, and only the answers are kept.
  */
-import { getOrInsert, pushTo } from '../../core/collections.js';
+import { pushTo } from '../../core/collections.js';
 
 /** Whether an occurrence of `piece` at the position `at` counts. */
 export type OccurrenceTest = (text: string, piece: string, at: number) => boolean;
@@ -47,7 +47,7 @@ export class PieceSearch {
     const isShared = pieces.size >= SHARED_PIECES_MIN && text.length >= SHARED_TEXT_UNITS_MIN;
     if (!isShared || !pieces.has(piece)) return occursIn(text, piece, this.counts);
     const keys = (this.#keys ??= new PieceKeys(pieces));
-    return getOrInsert(this.#found, name, () => keys.piecesIn(text, this.counts)).has(piece);
+    return this.#found.getOrInsertComputed(name, () => keys.piecesIn(text, this.counts)).has(piece);
   }
 }
 

@@ -1,5 +1,4 @@
 /** What the history says about builds: which job has made a file, and which of two states is the later one. */
-import { getOrInsert } from '../../core/collections.js';
 import { fromHex, toHex } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import {
@@ -94,14 +93,14 @@ export class BuildHistory {
 
   /** Also finds a job that was cleared away. Null after its purge. */
   jobOf({ job }: BuildWrite): LoadedJob | null {
-    return getOrInsert(this.jobs, job, () => {
+    return this.jobs.getOrInsertComputed(job, () => {
       const node = this.replica.index.nodeBeginningWith(job);
       return node === null ? null : jobOfNode(this.replica, node);
     });
   }
 
   private builderOf(ref: CommitRef): Builder | null {
-    return getOrInsert(this.builders, commitKey(ref), () => builderOf(this.replica, ref));
+    return this.builders.getOrInsertComputed(commitKey(ref), () => builderOf(this.replica, ref));
   }
 }
 

@@ -4,7 +4,6 @@ import { dirname, join } from 'node:path';
 import { fetchBlobsOrThrow } from '../../app/remotes/oldVersions.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { toFileError } from '../../node/disk/faults.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
@@ -99,7 +98,7 @@ function writeFiles(
   }
   const states = new Map<Moment, StateAtMoment>();
   for (const [path, { node, from }] of listed) {
-    const state = getOrInsert(states, from, () => stateAtMomentSync(replica, from));
+    const state = states.getOrInsertComputed(from, () => stateAtMomentSync(replica, from));
     const shown = renderNode(state, node, path);
     if (shown === null) throw lacking(path);
     if (shown.type !== 'symlink' || linkStaysInWorkspace(path, shown.target))

@@ -1,5 +1,4 @@
 /** What an anchor does for jobs, in each workspace in which it votes. */
-import { getOrInsert } from '../../core/collections.js';
 import type { JobGauges } from '../../node/net/metrics.js';
 import type {
   AnchorJobService,
@@ -22,6 +21,6 @@ export class AnchorJobs implements AnchorJobService {
   }
 
   private dispatcherOf(workspace: VotingWorkspace): Dispatcher {
-    return getOrInsert(this.dispatchers, workspace, () => new Dispatcher(workspace));
+    return this.dispatchers.getOrInsertComputed(workspace, () => new Dispatcher(workspace));
   }
 }

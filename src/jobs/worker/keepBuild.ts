@@ -1,5 +1,4 @@
 /** Commits a command's outputs, unless the workspace has a later build (docs/design/job-folders.md). */
-import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt, pathKey } from '../../crdt/registry.js';
@@ -266,7 +265,7 @@ class Rivals {
     if (builder?.job.at == null) return;
     const isAsNew = (giver: LoadedJob): boolean =>
       ['earlier', 'same'].includes(
-        getOrInsert(this.ordersOfOthers, `${builder.job.id} ${giver.job.id}`, () =>
+        this.ordersOfOthers.getOrInsertComputed(`${builder.job.id} ${giver.job.id}`, () =>
           compareStates(replica, stateOfJob(replica, builder), stateOfJob(replica, giver)),
         ),
       );
@@ -289,7 +288,7 @@ class Rivals {
 
   requireEarlier(other: LoadedJob, path?: string): StateOrder {
     const { replica, state } = this;
-    const order = getOrInsert(this.orders, other.job.id, () =>
+    const order = this.orders.getOrInsertComputed(other.job.id, () =>
       compareStates(replica, stateOfJob(replica, other), state),
     );
     if (order === 'earlier' || order === 'same') return order;

@@ -4,7 +4,6 @@
  */
 import * as fs from 'node:fs';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
-import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import { toFileError } from '../../node/disk/faults.js';
@@ -79,7 +78,7 @@ export class StateFiles {
     const writeSlice = (): boolean => {
       const states = new Map<Moment | undefined, StateAtMoment>();
       const stateOf = ({ from }: ListedFile): StateAtMoment =>
-        getOrInsert(states, from, () =>
+        states.getOrInsertComputed(from, () =>
           from ? stateAtMomentSync(replica, from) : this.open(stored),
         );
       for (const untilMs = clock.monotonicMs() + SLICE_MS; clock.monotonicMs() < untilMs;) {

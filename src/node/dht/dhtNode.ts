@@ -1,6 +1,5 @@
 /** This process's node in a DHT. It listens and dials under keys, and stores nothing for others. */
 import HyperDht, { type KeyPair, type Request, type SecretStream } from 'hyperdht';
-import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { waitAtMost } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
@@ -146,7 +145,7 @@ export class DhtNode {
         sinceMs = nowMs;
       }
       const node = `${to.host}:${to.port}`;
-      const answer = getOrInsert(recent, node, () => ping(to));
+      const answer = recent.getOrInsertComputed(node, () => ping(to));
       // A failure makes the library announce again and ping at once, so it mustn't be repeated.
       answer.catch(() => recent.delete(node));
       return answer;

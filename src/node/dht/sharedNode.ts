@@ -3,7 +3,6 @@
  * DHT's streams, as they do over TCP.
  */
 import type { Duplex } from 'node:stream';
-import { getOrInsert } from '../../core/collections.js';
 import { onAbort } from '../../core/listeners.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { waitAtMost } from '../../core/retry.js';
@@ -63,7 +62,7 @@ class SharedNode {
 const NODES = new Map<string, SharedNode>();
 
 export function useSharedNode(access: DhtAccess): Dht {
-  const shared = getOrInsert(NODES, access.id, () => new SharedNode(access));
+  const shared = NODES.getOrInsertComputed(access.id, () => new SharedNode(access));
   const { node } = shared;
   const dial: DhtNode['dial'] = async (...args) => {
     const release = shared.use();

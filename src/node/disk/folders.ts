@@ -3,7 +3,6 @@
  * creates missing folders, fsyncs their entries, and lists their files.
  */
 import * as fs from 'node:fs';
-import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
 import { awaitedLater, beginFolderFsync, makeFolder } from './durable.js';
@@ -59,7 +58,7 @@ export class StorageFolders {
    */
   syncNames(path: Path): Promise<unknown> {
     const names = [...foldersAbove(path)].map((folder) =>
-      getOrInsert(this.#named, folder, () =>
+      this.#named.getOrInsertComputed(folder, () =>
         awaitedLater(beginFolderFsync(this.absolute(parentOf(folder)))),
       ),
     );

@@ -1,7 +1,6 @@
 /** Finds out how a disk behaves by making and removing a file, because no system call reports it. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { getOrInsert } from '../../core/collections.js';
 import type { WorkDir } from '../../core/ports.js';
 import { TEMP_PREFIX } from './durable.js';
 import { errnoOf, ignoringSystemErrors } from './faults.js';
@@ -15,7 +14,7 @@ const resultsByFolder = new Map<string, boolean>();
  * `folder` must have been created with mode 0700.
  */
 export function keepsPermissions(folder: string): boolean {
-  return getOrInsert(resultsByFolder, folder, () => probePermissions(folder));
+  return resultsByFolder.getOrInsertComputed(folder, () => probePermissions(folder));
 }
 
 function probePermissions(folder: string): boolean {

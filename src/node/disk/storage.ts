@@ -7,7 +7,6 @@ import * as fs from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
-import { getOrInsert } from '../../core/collections.js';
 import { tryOr, WnError } from '../../core/errors.js';
 import type { Path, Spool, Storage, FileAppend } from '../../core/ports.js';
 import * as durable from './durable.js';
@@ -313,7 +312,7 @@ class DiskStorage implements NodeStorage {
   /** Fsyncs the folders above a file, so that its path survives a power cut. */
   #syncNames({ file, write }: Written, begun = new Map<Path, Promise<void>>()): Promise<unknown> {
     const folder = this.#folders.absolute(parentOf(file.path));
-    file.named ??= getOrInsert(begun, folder, () =>
+    file.named ??= begun.getOrInsertComputed(folder, () =>
       durable.awaitedLater(durable.beginFolderFsync(folder)),
     );
     if (write.isFolderDurable === true) return file.named;

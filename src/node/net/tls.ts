@@ -1,5 +1,5 @@
 /** TLS with relays and web servers: certificates, and a value that binds a proof to a session. */
-import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
+import { hash, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
@@ -103,8 +103,7 @@ function clientContext(socket: Socket, { authorities, identity }: TlsClientOptio
 function isPinned(key: KeyObject | undefined, pin: string | Buffer): boolean {
   const der = key?.export({ type: 'spki', format: 'der' });
   if (key === undefined || der === undefined) return false;
-  if (typeof pin === 'string')
-    return pin === `sha256//${createHash('sha256').update(der).digest('base64')}`;
+  if (typeof pin === 'string') return pin === `sha256//${hash('sha256', der, 'base64')}`;
   // Throws if the file has no key in PEM.
   return tryOr(false, () => pin.equals(der) || createPublicKey(pin).equals(key));
 }

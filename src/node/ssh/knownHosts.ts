@@ -3,7 +3,7 @@
  * revoked keys. Certificate authorities aren't supported, since `ssh2` can't use them. Callers ask
  * the user about unknown hosts.
  */
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
+import { hash, createHmac, timingSafeEqual } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { WnError } from '../../core/errors.js';
@@ -126,7 +126,7 @@ function globMatch(pattern: string, name: string): boolean {
 
 /** `SHA256:…`, as OpenSSH shows it. */
 export function fingerprint(key: Buffer): string {
-  return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
+  return `SHA256:${hash('sha256', key, 'base64').replace(/=+$/, '')}`;
 }
 
 /** Returns the type at the start of an encoded key (RFC 4253 §6.6), or '' if it is too short. */

@@ -2,7 +2,6 @@
  * The one way in which wn starts a program on a host by the system's `ssh`.
  * docs/design/connections.md follows a login through its steps.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { ASKPASS_MS } from '../../core/limits.js';
 import { isRefusedLogin, loginPauseMs, waitAtMost } from '../../core/retry.js';
@@ -105,7 +104,7 @@ export class SshLogins {
       port,
       keyFiles,
     ]);
-    return getOrInsert(this.byHost, key, () => new HostLogin({ user, host, port }));
+    return this.byHost.getOrInsertComputed(key, () => new HostLogin({ user, host, port }));
   }
 
   /** Lets the shared logins end after their last session. */
@@ -164,8 +163,7 @@ class HostLogin {
     early: PrestartedSsh | null,
   ): Promise<SshSession | null> {
     const before = this.turn;
-    let passOn: (when?: Promise<unknown>) => void = () => undefined;
-    const done = new Promise((resolve) => (passOn = resolve));
+    const { promise: done, resolve: passOn } = Promise.withResolvers<unknown>();
     this.turn = before.then(() => done);
     try {
       await waitAtMost(nodeClock, Infinity, before, settings.signal);
@@ -182,7 +180,7 @@ class HostLogin {
       if (failure !== null) throw failure;
       return session;
     } finally {
-      passOn();
+      passOn(null);
     }
   }
 

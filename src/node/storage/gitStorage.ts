@@ -6,7 +6,7 @@
  * had them, so that the host can free their space. Earlier commits stay, so that other devices needn't
  * fetch their files again. A branch without files is deleted.
  */
-import { batches, getOrInsert } from '../../core/collections.js';
+import { batches } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { shell } from '../../core/hints/commandLine.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
@@ -178,7 +178,7 @@ export class GitStorage implements FileStorage {
       for (const [name, bytes] of batch) {
         const [folder, file] = split(name);
         const blob = makeGitObject('blob', bytes);
-        getOrInsert(added, folder, () => new Map()).set(file, blob);
+        added.getOrInsertComputed(folder, () => new Map()).set(file, blob);
         tags.set(name, blob.id);
       }
       await this.#add(added, only);

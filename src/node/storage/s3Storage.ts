@@ -1,5 +1,5 @@
 /** Files in a bucket of Amazon S3, or of another service with the same interface. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import { utf8 } from '../../core/bytes.js';
 import { slicesOf } from '../../core/collections.js';
@@ -219,7 +219,7 @@ export class S3Storage implements FileStorage {
       url: new URL(`${protocol}//${host}${path}?${encodeQuery(query)}`),
       headers: {
         // "DeleteObjects" demands this checksum, and so does each upload under Object Lock.
-        ...(body && { 'Content-MD5': createHash('md5').update(body).digest('base64') }),
+        ...(body && { 'Content-MD5': hash('md5', body, 'base64') }),
         ...(isConditional && { 'If-None-Match': '*' }),
         ...signAws(request, credentials, this.region, new Date()),
       },

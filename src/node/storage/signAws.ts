@@ -1,5 +1,5 @@
 /** Signs requests to S3 ("Authenticating Requests: AWS Signature Version 4", Amazon S3 API reference). */
-import { createHash, createHmac } from 'node:crypto';
+import { hash, createHmac } from 'node:crypto';
 import type { AwsCredentials } from './awsConfig.js';
 
 export interface AwsRequest {
@@ -56,7 +56,7 @@ export function signAws(
 }
 
 function sha256(of: string | Uint8Array): string {
-  return createHash('sha256').update(of).digest('hex');
+  return hash('sha256', of, 'hex');
 }
 
 function hmac(key: string | Buffer, text: string): Buffer {

@@ -1,7 +1,6 @@
 /** Linux, which tells about its disks and processes through statfs(2), `/proc` and `/sys`. */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { getOrInsert } from '../../core/collections.js';
 import { orNull, tryOr } from '../../core/errors.js';
 import { guardCommand, STATE_BY_PROC } from './guardScript.js';
 import { isBackgroundJob, isUnderNohup, terminalSessionOf, watchCallers } from './linuxCallers.js';
@@ -103,7 +102,7 @@ const blockBytesOfDisks = new Map<string, number>();
 function blockBytes(folder: string, stats: fs.StatsFs & { readonly frsize?: number }): number {
   const { frsize, bsize } = stats;
   if (frsize || bsize === USUAL_BLOCK_BYTES) return frsize || bsize;
-  return getOrInsert(blockBytesOfDisks, `${fs.statSync(folder).dev} ${bsize}`, () => {
+  return blockBytesOfDisks.getOrInsertComputed(`${fs.statSync(folder).dev} ${bsize}`, () => {
     const program = ['/usr/bin/stat', '/bin/stat'].find((path) => fs.existsSync(path)) ?? 'stat';
     return Number(orNull(() => askProgram(program, ['-f', '-c', '%S', '--', folder]))) || bsize;
   });

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { lstatSync, statfsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { getOrInsert, slicesOf } from '../../core/collections.js';
+import { slicesOf } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { askProgram, lastingId, oncePerBoot } from './oncePerBoot.js';
 import type { OperatingSystem } from './operatingSystem.js';
@@ -88,7 +88,7 @@ const networkFileSystems = new Map<number, string | null>();
 function networkFileSystem(path: string): string | null {
   const { type } = statfsSync(path);
   if (type === statfsSync('/').type) return null;
-  return getOrInsert(networkFileSystems, type, () =>
+  return networkFileSystems.getOrInsertComputed(type, () =>
     networkMountType(path, askProgram('/sbin/mount', [])),
   );
 }

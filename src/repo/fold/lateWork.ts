@@ -6,7 +6,6 @@
  * each holder began with. A new mark or claim updates only the claims that it concerns. The result
  * doesn't depend on the order of arrival, and listing reads only the work that is still open.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { list } from '../../core/encoding/codec.js';
 import {
   claimKey,
@@ -72,7 +71,9 @@ export class LateWorkIndex {
       this.claimsLateOn(node).flatMap((name) => {
         const claim = this.claims.claim(name);
         if (claim === null) return [];
-        const open = getOrInsert(known, name, () => this.openWork(claim, this.changesUnder(name)));
+        const open = known.getOrInsertComputed(name, () =>
+          this.openWork(claim, this.changesUnder(name)),
+        );
         return open.get(node) ?? [];
       });
   }
@@ -142,7 +143,7 @@ export class LateWorkIndex {
       if (!isByOwner || this.claims.beganWith(next, ref)) continue;
       for (const node of this.nodesChangedBy(ref)) {
         if ((kind === 'file' && node !== claim.node) || this.isSettled(claim, node, ref)) continue;
-        getOrInsert(open, node, () => ({ claim, next, changes: [] })).changes.push(ref);
+        open.getOrInsertComputed(node, () => ({ claim, next, changes: [] })).changes.push(ref);
       }
     }
     return open;

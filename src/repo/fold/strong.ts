@@ -6,7 +6,6 @@
  * writes count if their author had seen the release. So the result doesn't depend on the order in
  * which strong and ordinary changes arrive. `consensus` decides the log's entries.
  */
-import { getOrInsert } from '../../core/collections.js';
 import {
   asArray,
   decodeCanonical,
@@ -213,7 +212,7 @@ export function applyStrongChanges(
     const at = stamp(change.hlc, STRONG_LOG_ID);
     const token = tokens.get(change.index) ?? change.index;
     for (const effect of change.effects) {
-      const draft = getOrInsert(drafts, effect.node, () => draftOf(before(effect.node)));
+      const draft = drafts.getOrInsertComputed(effect.node, () => draftOf(before(effect.node)));
       applyEffect(draft, effect, { change, at, token });
     }
   }

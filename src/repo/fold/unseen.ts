@@ -3,7 +3,6 @@
  * For an entry without one, its author commits a `seen` op in its own log right afterwards. If a
  * change isn't in that commit's past, the author overruled it without having seen it.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import type { CommitRef, History } from '../history/history.js';
@@ -44,7 +43,9 @@ export class OverruledChangeDetector {
    * when the field was taken over.
    */
   missed(node: NodeId, field: StrongField, ref: CommitRef): boolean {
-    const marked = getOrInsert(this.marks, field, () => seenByWritersOf(this.records, node, field));
+    const marked = this.marks.getOrInsertComputed(field, () =>
+      seenByWritersOf(this.records, node, field),
+    );
     if (marked !== null) return !hadSeen(marked, ref);
     const { taken, index, author } = field;
     const first = this.firstSeenBy(taken.index, taken.author);

@@ -1,5 +1,5 @@
 /** The commits stored here, by id and by position. `causality.ts` has the past of each. */
-import { getOrInsert, pushTo, RecentCache, setBounded } from '../../core/collections.js';
+import { pushTo, RecentCache, setBounded } from '../../core/collections.js';
 import { decodeCanonical } from '../../core/encoding/canonical.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { lastOpTime, type Commit } from '../../core/model/commit.js';
@@ -380,14 +380,16 @@ export class History {
   }
 
   private capOf(at: CommitRef): CapId | null {
-    const last = getOrInsert(this.lastCited, at.log, () => lastCitedCapRange(this.tables, at.log));
+    const last = this.lastCited.getOrInsertComputed(at.log, () =>
+      lastCitedCapRange(this.tables, at.log),
+    );
     if (last === null) return null;
     return at.seq >= last.first ? last.cap : capCitedAt(this.tables, at);
   }
 
   /** The capabilities that a log's commits cite, in order. Cached, because each revocation asks. */
   citedCaps(log: LogId): readonly CitedCapRange[] {
-    return getOrInsert(this.allCited, log, () => citedCapRanges(this.tables, log));
+    return this.allCited.getOrInsertComputed(log, () => citedCapRanges(this.tables, log));
   }
 
   // Adding commits
@@ -554,7 +556,7 @@ export class History {
   isRunnerLog(log: LogId): boolean {
     const device = this.log(log)?.dev;
     if (device === undefined) return false;
-    return getOrInsert(this.runners, device, () => this.tables.has(key.runner(device)));
+    return this.runners.getOrInsertComputed(device, () => this.tables.has(key.runner(device)));
   }
 
   /** Commits of one log from `from` to `to`, inclusive, in ascending order. */

@@ -5,7 +5,7 @@
  *
  *   early deps = (position in the log, other log, its seq)*     u32 each, in this machine's byte order
  */
-import { getOrInsert, RecentCache } from '../../core/collections.js';
+import { RecentCache } from '../../core/collections.js';
 import type { CommitRefByLogNumber } from './ids.js';
 import { bytesOf, wordsOf } from './pasts.js';
 import { decodeSeq, encodeSeq, type LogNumber, type LogRecord } from './records.js';
@@ -70,7 +70,9 @@ export class DepIndex {
   }
 
   private earlyOf({ number }: LogRecord): Uint32Array {
-    return getOrInsert(this.early, number, () => wordsOf(this.tables.get(key.earlyDeps(number))));
+    return this.early.getOrInsertComputed(number, () =>
+      wordsOf(this.tables.get(key.earlyDeps(number))),
+    );
   }
 }
 

@@ -3,7 +3,7 @@
  * checkpoints (`crdt/text/checkpoint.ts`), and the earlier texts that commits keep asking for.
  */
 import { utf8 } from '../../core/bytes.js';
-import { getOrInsert, setBounded } from '../../core/collections.js';
+import { setBounded } from '../../core/collections.js';
 import { assert } from '../../core/errors.js';
 import { REPLACED_VERSIONS_MAX } from '../../core/limits.js';
 import { hashHex } from '../../core/model/crypto.js';
@@ -176,7 +176,7 @@ export class TextCheckpointTable {
   }
 
   private listing(node: NodeId): Listing {
-    return getOrInsert(this.listings, node, () => {
+    return this.listings.getOrInsertComputed(node, () => {
       const json = this.textOf(key.checkpoints(node));
       return json === undefined ? EMPTY : (JSON.parse(json) as Listing);
     });

@@ -1,5 +1,4 @@
 /** One view of a release's parts. Each path shows the part with the longest path at or above it. */
-import { getOrInsert } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { TextDocumentStore } from '../fold/documents.js';
 import { Fold } from '../fold/fold.js';
@@ -43,7 +42,7 @@ class PartSources {
     this.states = [...new Set(this.byPath.values())];
     for (const part of parts)
       for (const folder of foldersAbove(part.path))
-        getOrInsert(this.below, folder, () => []).push(part);
+        this.below.getOrInsertComputed(folder, () => []).push(part);
   }
 
   partsBelow(path: string): readonly StatePart[] {
@@ -64,7 +63,7 @@ class PartSources {
 
   /** Null if the release doesn't show the worknode. */
   showingNode(node: NodeId): StateAtMoment | null {
-    return getOrInsert(this.showing, node, () => {
+    return this.showing.getOrInsertComputed(node, () => {
       const shows = (state: StateAtMoment): boolean => {
         const path = state.view.pathOf(node);
         return path !== null && this.ofPath(path) === state;

@@ -3,7 +3,6 @@
  * starts from the current view, and folds a worknode again when somebody reads it and it has changed
  * since. So the past of a file costs as much as that file's ops, whatever else has happened.
  */
-import { getOrInsert } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isTagOp, type Op } from '../../core/model/op.js';
@@ -130,7 +129,7 @@ function withFormerPaths(view: View, present: View, formerPaths: FormerPathMap):
 function openParts(replica: ReplicaState, parts: readonly MomentPart[]): readonly StatePart[] {
   const states = new Map<Moment, StateAtMoment>();
   for (const { moment } of parts)
-    getOrInsert(states, moment, () => stateAtMomentSync(replica, moment));
+    states.getOrInsertComputed(moment, () => stateAtMomentSync(replica, moment));
   const views = [replica, ...states.values()].map(({ view }) => view);
   return parts
     .flatMap(({ key, moment }) => {

@@ -2,7 +2,6 @@
  * The names and paths that purged worknodes have ever had. A file is often renamed or deleted before
  * its purge, and notes from that time have the earlier path. They are never stored.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { decodeGroup, type Commit } from '../../core/model/commit.js';
 import { nodeId, type NodeId } from '../../core/model/ids.js';
 import { PURGED_NAME } from '../../core/model/purge.js';
@@ -38,7 +37,7 @@ export async function namesInHistory(
   const children = new Map<string, Set<NodeId>>();
   const names = new Set<string>();
   const add = ({ node, parent, name }: Placement): void => {
-    getOrInsert(children, `${parent}/${name}`, () => new Set()).add(node);
+    children.getOrInsertComputed(`${parent}/${name}`, () => new Set()).add(node);
     if (purged.has(node) && name !== PURGED_NAME) names.add(name);
   };
   for (const commit of storedCommits(history)) for (const each of placementsIn(commit)) add(each);
@@ -69,7 +68,7 @@ function finderOf(names: readonly string[]): (text: string) => boolean {
   if (names.length === 0) return () => false;
   // Most notes are JSON, which escapes some characters.
   const forms = new Set(names.flatMap((name) => [name, JSON.stringify(name).slice(1, -1)]));
-  const any = [...forms].map((form) => form.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|');
+  const any = Array.from(forms, (form) => RegExp.escape(form)).join('|');
   const expression = new RegExp(`(?:^|\\W|\\\\n)(?:${any})(?!\\w)`);
   return (text) => expression.test(text);
 }

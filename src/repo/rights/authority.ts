@@ -3,7 +3,6 @@
  * creation chains, and the roster from the strong log. `caps` has the rules and looks things up here. Capabilities from void commits
  * are included, so that no answer depends on a verdict.
  */
-import { getOrInsert } from '../../core/collections.js';
 import {
   asArray,
   asBytes,
@@ -382,7 +381,7 @@ export class Authority implements AuthorizationLookup {
   }
 
   private givenTo(device: DeviceId): readonly SignedCap[] {
-    return getOrInsert(this.given, device, () => {
+    return this.given.getOrInsertComputed(device, () => {
       const caps = this.deviceOf(device).caps.map((id) => this.signedCap(id));
       return caps.filter((cap) => cap !== null).sort(widestFirst);
     });

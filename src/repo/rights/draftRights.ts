@@ -8,7 +8,6 @@ import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import type { CapId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { denied, type DeviceInWorkspace } from './denied.js';
-import { getOrInsert } from '../../core/collections.js';
 
 export class DraftRights {
   /** The parent of each worknode that the draft creates. */
@@ -51,7 +50,7 @@ export class DraftRights {
     const creationChainOf = (node: NodeId): readonly NodeId[] | null => {
       const parent = parents.get(node);
       if (parent === undefined) return authority.creationChainOf(node);
-      return getOrInsert(known, node, () => {
+      return known.getOrInsertComputed(node, () => {
         const above = creationChainOf(parent);
         const isValid = above !== null && above.length < CREATION_CHAIN_IDS_MAX;
         return isValid ? [...above, node] : null;

@@ -1,6 +1,5 @@
 /** Makes a starting point of this copy, for the runners that trust its device. */
 import { signedLinksOf } from '../../caps/attenuate.js';
-import { getOrInsert } from '../../core/collections.js';
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { Signer } from '../../core/model/crypto.js';
 import type { CapId } from '../../core/model/ids.js';
@@ -46,7 +45,7 @@ export function kindOfTrustingJobs(replica: Replica): 'joining' | 'ticket' | nul
         trustedSigners(signedLinksOf(authority.chainOf(id) ?? [])).includes(device),
       );
     if (right === undefined) continue;
-    const names = getOrInsert(namesByTicket, right.cap.prf, () => new Set());
+    const names = namesByTicket.getOrInsertComputed(right.cap.prf, () => new Set());
     const { name } = authority.deviceOf(runner);
     if (names.has(name) || names.size === NAMED_RUNNERS_MAX) return 'joining';
     names.add(name);

@@ -3,7 +3,7 @@
  * `wn log` and the past of a file read only their own entries, and never open the ledger.
  */
 import { fromHex, toHex } from '../../core/bytes.js';
-import { getOrInsert, RecentCache } from '../../core/collections.js';
+import { RecentCache } from '../../core/collections.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { hex, id, list, record, uint, type Codec } from '../../core/encoding/codec.js';
 import { assert } from '../../core/errors.js';
@@ -129,7 +129,7 @@ export class StrongHistory {
   }
 
   private change(index: number): StrongChange {
-    return getOrInsert(this.cached, index, () => {
+    return this.cached.getOrInsertComputed(index, () => {
       const change = this.tables.read(key.strongChange(index), CHANGE);
       assert(change !== null, () => `entry ${index} is listed, but isn’t in the index`);
       return change;

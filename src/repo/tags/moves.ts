@@ -7,7 +7,6 @@ import { leafOf } from '../../caps/attenuate.js';
 import type { Cap } from '../../caps/cap.js';
 import { whyHolderMayNotUse } from '../../caps/verdict.js';
 import { toHex } from '../../core/bytes.js';
-import { getOrInsert } from '../../core/collections.js';
 import { hlcMs, stampTime, type Hlc } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
@@ -183,7 +182,7 @@ function decisionsOn(replica: ReplicaState, name: string): ReadonlyMap<string, n
   // Each decision replaces this object.
   const { strong } = replica.view.record(placeholder);
   if (strong === null) return new Map();
-  return getOrInsert(knownDecisions, strong, () => readDecisions(replica, placeholder));
+  return knownDecisions.getOrInsertComputed(strong, () => readDecisions(replica, placeholder));
 }
 
 function readDecisions(replica: ReplicaState, placeholder: NodeId): ReadonlyMap<string, number> {

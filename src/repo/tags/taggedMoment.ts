@@ -22,7 +22,6 @@ import { replacementsIn } from './keptFiles.js';
 import { isTagCommit } from './moves.js';
 import { hasParts, partsOfState, storeParts } from './parts.js';
 import { momentOfParts, plainMomentsOf } from '../past/momentParts.js';
-import { getOrInsert } from '../../core/collections.js';
 
 /** The moment must be one of today's verdicts. Throws `invalid` if this copy can't read all of it. */
 export function describeMoment(replica: ReplicaState, moment: Moment): StoredMoment {
@@ -49,7 +48,7 @@ export function momentOfState(replica: ReplicaState, state: StoredMoment, what: 
   const moments = new Map<StoredMoment, Moment>();
   const parts = partsOfState(state).map(({ key, moment }) => ({
     key,
-    moment: getOrInsert(moments, moment, () => plainMomentOf(replica, moment, what)),
+    moment: moments.getOrInsertComputed(moment, () => plainMomentOf(replica, moment, what)),
   }));
   return momentOfParts(replica, parts);
 }

@@ -2,7 +2,6 @@
  * Chooses which of the missing chunks a copy fetches if it has no room for all of them. A large file
  * is taken whole or not at all, so that no upload runs for an hour and then fails.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { unlessDamaged } from '../../core/errors.js';
 import { CHUNK_BYTES_MAX, LARGE_FILE_BYTES } from '../../core/limits.js';
 import { roomFor, type Room } from '../../core/model/room.js';
@@ -38,7 +37,7 @@ const planners = new WeakMap<Replica, ChunkPlanner>();
 
 /** Null if all missing chunks fit. That answer usually costs one look at the disk's free space. */
 export function chunkPlanOf(replica: Replica): ChunkPlan | null {
-  return getOrInsert(planners, replica, () => new ChunkPlanner(replica)).plan();
+  return planners.getOrInsertComputed(replica, () => new ChunkPlanner(replica)).plan();
 }
 
 class ChunkPlanner {

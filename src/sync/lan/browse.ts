@@ -65,8 +65,7 @@ export async function searchLan(
   signal?: AbortSignal,
 ): Promise<LanSearchResult> {
   const look = new LanSearchCollector(query);
-  let settle = (): void => undefined;
-  const settled = new Promise<void>((resolve) => (settle = resolve));
+  const { promise: settled, resolve: settle } = Promise.withResolvers<void>();
   const endMs = clock.monotonicMs() + LAN_SEARCH_MS_MAX;
   let cancel = clock.after(LAN_SEARCH_MS_MAX, settle);
   const seen = (sighting: ReceivedAnnouncement): void => {

@@ -4,7 +4,6 @@
  * the receipt and replaces them.
  */
 import { concat, toHex } from '../../core/bytes.js';
-import { getOrInsert } from '../../core/collections.js';
 import { errorText, hasCode, isDamagedDataError, WnError } from '../../core/errors.js';
 import type { Rng } from '../../core/ports.js';
 import { importBundle, type BundleImportResult, type BundleTarget } from '../bundle.js';
@@ -50,7 +49,7 @@ export async function importMailDeposits(
     isMail = true;
     // The key includes the count, so that a sender that gives several counts can't leave gaps.
     const key = `${toHex(part.deposit)}/${part.count}`;
-    const { ids, parts } = getOrInsert(partialDeposits, key, () => ({ ids: [], parts: [] }));
+    const { ids, parts } = partialDeposits.getOrInsertComputed(key, () => ({ ids: [], parts: [] }));
     ids.push(id);
     parts[part.index] = part;
     if (Object.keys(parts).length < part.count) continue;

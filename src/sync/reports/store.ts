@@ -3,7 +3,6 @@
  * so taking a report costs the same among any number of servers, also in a process that has just begun.
  * The files are caches: a lost report returns with the server's next sync.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { orNull, rethrowIfBug } from '../../core/errors.js';
 import { Listeners } from '../../core/listeners.js';
@@ -44,7 +43,7 @@ type StoredReport = readonly [base64: string, heardWallMs: number, isCollected: 
 const stores = new WeakMap<Replica, ReportStore>();
 
 export function reportStoreOf(replica: Replica): ReportStore {
-  return getOrInsert(stores, replica, () => new ReportStore(replica));
+  return stores.getOrInsertComputed(replica, () => new ReportStore(replica));
 }
 
 export class ReportStore {
@@ -126,7 +125,7 @@ export class ReportStore {
 
   private put(held: HeldReport, isChanged: boolean): void {
     const { device, place } = held.report;
-    getOrInsert(this.byDevice, device, () => new Map()).set(place, held);
+    this.byDevice.getOrInsertComputed(device, () => new Map()).set(place, held);
     this.unsaved.add(device);
     this.saving ??= this.save();
     this.listeners.notify(held, isChanged);
@@ -154,7 +153,7 @@ export class ReportStore {
 
   private placesOf(device: DeviceId): ReadonlyMap<string, HeldReport> {
     const { storage, clock } = this.replica.ports;
-    const places = getOrInsert(this.byDevice, device, () => new Map<string, HeldReport>());
+    const places = this.byDevice.getOrInsertComputed(device, () => new Map<string, HeldReport>());
     if (this.isOnlyProcess && this.lastRead.has(device)) return places;
     const bytes = orNull(() => storage.readSync(`${FOLDER}/${device}`));
     const content = Buffer.from(bytes ?? []).toString('latin1');

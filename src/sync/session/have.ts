@@ -17,7 +17,7 @@ import {
 } from './headsVector.js';
 import type { AdvertisedLogHead, CommitRun, SyncStoreQueries } from './store.js';
 import { hex, id, list, record, uint, validated, type Codec } from '../../core/encoding/codec.js';
-import { getOrInsert, compareStrings } from '../../core/collections.js';
+import { compareStrings } from '../../core/collections.js';
 
 export const EPOCH_BYTES = 8;
 const HEAD_BYTES = 8;
@@ -48,7 +48,7 @@ export function vectorOf(entries: readonly AdvertisedLogHead[]): HeadsVector {
 function oncePerPart<T>(make: (logs: readonly LogHeads[]) => T): (vector: HeadsVector) => T[] {
   const results = new WeakMap<VectorPart, T>();
   const resultOf = (part: VectorPart): T =>
-    getOrInsert(results, part, () => make([...part.values()]));
+    results.getOrInsertComputed(part, () => make([...part.values()]));
   return ({ parts }) => parts.filter(({ size }) => size > 0).map(resultOf);
 }
 

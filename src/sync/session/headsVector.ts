@@ -3,7 +3,6 @@
  * the device. A vector that is made from others shares their unchanged parts, and comparisons skip
  * shared parts. So a server's sessions cost what has changed, and not the number of logs.
  */
-import { getOrInsert } from '../../core/collections.js';
 import type { DeviceId, Epoch } from '../../core/model/ids.js';
 
 export interface BranchHead {
@@ -79,7 +78,7 @@ export class HeadsVector {
       const log = logAt(key);
       if (log === this.get(key)) continue;
       const at = partIndexOf(key);
-      const part = getOrInsert(changed, at, () => new Map(this.parts[at]));
+      const part = changed.getOrInsertComputed(at, () => new Map(this.parts[at]));
       if (log === undefined) part.delete(key);
       else part.set(key, log);
     }

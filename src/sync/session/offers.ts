@@ -3,7 +3,7 @@
  * it doesn't want unasked. It gets an OFFER for those, and answers with a FETCH, or with an OFFER of
  * its own once it has them from elsewhere. `fetcher.ts` is the other side.
  */
-import { getOrInsert, slicesOf } from '../../core/collections.js';
+import { slicesOf } from '../../core/collections.js';
 import { SYNC_HEADS_PER_PAGE } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { LogName } from './commitSources.js';
@@ -120,7 +120,7 @@ export class OfferedCommits {
   }
 
   add(head: AdvertisedLogHead, peerHead: AdvertisedLogHead | undefined, strongIndex: number): void {
-    const log = getOrInsert(this.logs, logKey(head), () => ({ peerHead, marks: [] }));
+    const log = this.logs.getOrInsertComputed(logKey(head), () => ({ peerHead, marks: [] }));
     const last = log.marks.at(-1);
     if (last && (last.strongIndex === strongIndex || log.marks.length >= MARKS_PER_LOG_MAX))
       last.seq = Math.max(last.seq, head.seq);

@@ -2,7 +2,6 @@
  * Finds deleted files that are back at their path with the same bytes, as from the trash. The commit
  * revives their worknodes. A new worknode would show beside the old one if somebody has edited that.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { unlessDamaged } from '../../core/errors.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -96,7 +95,10 @@ function formerNodesFinder(
   const leaving = new Set(Array.from(moved.values(), ({ node }) => node));
   const formerAt = (path: string): readonly NodeId[] => {
     const [above, name] = [parentPath(path), baseName(path)];
-    const folder = getOrInsert(folders, above, () => ({ nodes: foldersAt(above), lookUps: 0 }));
+    const folder = folders.getOrInsertComputed(above, () => ({
+      nodes: foldersAt(above),
+      lookUps: 0,
+    }));
     if (folder.lookUps++ === LOOKED_UP_NAMES_MAX)
       folder.names = new Set(folder.nodes.flatMap((node) => index.namesEverIn(node)));
     if (folder.names?.has(name) === false) return [];

@@ -4,7 +4,6 @@
  * op carries its own meaning, so devices with different schemas agree on state. `parseSchema.ts`
  * reads `wn.yaml`.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { asField, type CrdtName, type Field, type FieldOrUnset, type FieldValue } from './field.js';
 import {
@@ -68,10 +67,9 @@ export class Schema {
   /** Like `typeOf`, but compares characters instead of keys. All versions of `wn` agree on this type. */
   typeAsWritten(path: string): WorknodeTypeSpec | null {
     const matches = (type: WorknodeTypeSpec): boolean =>
-      getOrInsert(AS_WRITTEN, type, () => compilePatterns(type.match, { asWritten: true })).match(
-        path,
-        false,
-      ) === true;
+      AS_WRITTEN.getOrInsertComputed(type, () =>
+        compilePatterns(type.match, { asWritten: true }),
+      ).match(path, false) === true;
     return path === '' ? null : (this.types.find(matches) ?? null);
   }
 

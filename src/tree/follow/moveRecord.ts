@@ -3,7 +3,6 @@ import { parseJson } from '../../core/encoding/json.js';
 import type { Replica } from '../../repo/replica.js';
 import { movesOfTag, type TagMove } from '../../repo/tags/api.js';
 import { keyOfPath, PATH_KEY } from '../../repo/past/api.js';
-import { getOrInsert } from '../../core/collections.js';
 
 export const BUILD_NAME_CHARS_MAX = 100;
 const BUILD_NAME = new RegExp(`^[^\\p{C}]{1,${BUILD_NAME_CHARS_MAX}}$`, 'u');
@@ -118,7 +117,7 @@ export function unfinishedTest(
     if (record?.step !== 'release' || record.undoes !== undefined) return false;
     // The tag may be a stage of another production.
     const tag = finishTagOf(record.tags.at(-1)!);
-    const finishes = getOrInsert(unread, tag, () => movesOfTag(replica, tag));
+    const finishes = unread.getOrInsertComputed(tag, () => movesOfTag(replica, tag));
     while (!finishedRuns.has(record.run) && (oldestRead.get(tag) ?? move.hlc) >= move.hlc) {
       const next = finishes.next();
       if (next.done === true) break;

@@ -3,7 +3,6 @@
  * the revoker didn't have the edits. Such an edit can bring void work back into a file that people
  * have already checked. Each copy looks for itself, since the author may run an older version.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import {
@@ -89,7 +88,7 @@ function voidBelowLateEdits(
   for (const { log, seq } of replica.index.opRefs(node)) {
     const ref = { log: history.logOfNumber(log), seq };
     const state = history.record(ref)?.state;
-    if (state === 'dead') getOrInsert(voidByLog, ref.log, () => []).push(ref);
+    if (state === 'dead') voidByLog.getOrInsertComputed(ref.log, () => []).push(ref);
     else if (state === 'live' && voidByLog.size > 0) edits.push(ref);
   }
   const isLate = (edit: CommitRef, voided: CommitRef): boolean => {

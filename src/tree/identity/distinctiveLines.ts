@@ -3,7 +3,6 @@
  * their lines. If those lines counted as a sign of a rename, edits of a deleted note would land in the
  * next one.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { fractionOfLinesKept } from '../../crdt/diff/diff.js';
 import { hasWords } from '../../crdt/merge/outline/syntax.js';
 import { baseName, parentPath } from '../paths/names.js';
@@ -76,7 +75,9 @@ function distinctiveLinesReader(
     const folder = parentPath(entry.path);
     folders ??= Map.groupBy(tracked.keys(), parentPath);
     inTemplates ??= linesOf([...tracked.keys()].filter((path) => TEMPLATE_PATH.test(path)));
-    const inFolder = getOrInsert(inFolders, folder, () => linesOf(folders?.get(folder) ?? []));
+    const inFolder = inFolders.getOrInsertComputed(folder, () =>
+      linesOf(folders?.get(folder) ?? []),
+    );
     const compared = [inFolder, inTemplates];
     const isShared = (line: string): boolean =>
       compared.some((lines) => lines.get(line)?.some(({ path }) => path !== entry.path));

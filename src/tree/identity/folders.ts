@@ -3,7 +3,6 @@
  * most of its files went along, because others' new files follow it: one file that moves from
  * `internal` to `public` must not take them there.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { Counts } from '../../core/counts.js';
 import { baseName, byPath, joinPath, parentPath } from '../paths/names.js';
 import type { ScannedItem } from '../scan/scan.js';
@@ -70,7 +69,7 @@ function votesForFolders({ pairs, entries, items }: Matching): ReadonlyMap<strin
   const vote = (from: string, to: string, weight: number): void => {
     let [left, entered] = [parentPath(from), parentPath(to)];
     while (left !== '' && entered !== '' && left !== entered) {
-      getOrInsert(votes, left, () => new Counts()).add(entered, weight);
+      votes.getOrInsertComputed(left, () => new Counts()).add(entered, weight);
       [left, entered] = [parentPath(left), parentPath(entered)];
     }
   };

@@ -4,7 +4,7 @@
  * on this one. This module never reads the disk; the command line escapes names for terminals.
  */
 import { type Advice, adviceText } from '../../core/errors.js';
-import { getOrInsert, memoize } from '../../core/collections.js';
+import { memoize } from '../../core/collections.js';
 import { LINK_TARGET_BYTES_MAX, NAME_BYTES_MAX, TREE_DEPTH_MAX } from '../../core/limits.js';
 import type { UserText } from '../../core/phrase.js';
 
@@ -217,7 +217,7 @@ const LONG_FILTERS = new WeakMap<readonly string[], ReadonlySet<string>>();
 export function matchesPathFilter(path: string, under: readonly string[] | undefined): boolean {
   if (under === undefined) return true;
   if (under.length > SHORT_FILTER_MAX) {
-    const tops = getOrInsert(LONG_FILTERS, under, () => new Set(under));
+    const tops = LONG_FILTERS.getOrInsertComputed(under, () => new Set(under));
     return tops.has('') || isAtOrBelow(path, tops);
   }
   return under.some((top) => top === '' || path === top || path.startsWith(`${top}/`));

@@ -3,7 +3,6 @@
  * compares three versions: the rules that `wn` knew, those that the user `started` from, and those
  * that hold `now`. Only the step from the second to the third is the user's own.
  */
-import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { IGNORE_PATTERNS_MAX } from '../../core/limits.js';
 import type { OuterIgnoreFile, WorkDir } from '../../core/ports.js';
@@ -36,7 +35,7 @@ export class RuleVersion {
 
   /** `holds` saves reading the ignore files that the folder lacks. */
   rulesIn(folder: string, holds?: (name: string) => boolean): IgnoreRules {
-    return getOrInsert(this.byFolder, folder, () => {
+    return this.byFolder.getOrInsertComputed(folder, () => {
       const above = folder === '' ? this.root() : this.rulesIn(parentPath(folder));
       return enterFolder(this.read, folder, above, holds);
     });

@@ -4,7 +4,6 @@
  * scan does, and in the same order, so both find the same.
  */
 import { utf8 } from '../../core/bytes.js';
-import { getOrInsert } from '../../core/collections.js';
 import { mayChangeUnnoticed } from '../../core/fileStat.js';
 import type { DirEntry, FileStat, WorkDir } from '../../core/ports.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
@@ -40,7 +39,7 @@ export class RememberingScan {
     this.isPartial = memory.folders.size > 0;
     for (const path of memory.pending)
       for (let at = path; at !== ''; at = parentPath(at))
-        getOrInsert(this.names, parentPath(at), () => new Set()).add(baseName(at));
+        this.names.getOrInsertComputed(parentPath(at), () => new Set()).add(baseName(at));
   }
 
   /** By entry number: 1 if the entry is known to be on disk, so that the scan needn't meet it. */

@@ -1,5 +1,4 @@
 /** Spares a scan the reading of files whose folder was renamed. That leaves their stamps as they are. */
-import { getOrInsert } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import { baseName, parentPath } from '../paths/names.js';
@@ -22,7 +21,7 @@ export function carriedHashFinder(
   };
   return (path, stat) => {
     const folder = parentPath(path);
-    const former = getOrInsert(formerPaths, folder, () => formerPathOf(folder));
+    const former = formerPaths.getOrInsertComputed(folder, () => formerPathOf(folder));
     const known = former === null ? -1 : entries.findIn(former, baseName(path));
     return known >= 0 && entries.isUntouched(known, stat) ? entries.hashAt(known) : null;
   };

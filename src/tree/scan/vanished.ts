@@ -1,5 +1,4 @@
 /** Finds the entries that a scan hasn't met, and whose files the user has removed. */
-import { getOrInsert } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { databasePathOf } from '../../core/sqliteFiles.js';
 import { baseName, matchesPathFilter, parentPath } from '../paths/names.js';
@@ -13,7 +12,7 @@ export function vanished({ dir, state, options, seen, inICloud }: Walk): readonl
   // A missing folder answers for all that was in it. Null stands for a folder that is there.
   const folders = new Map<string, boolean | null>();
   const isFolderInICloud = (folder: string): boolean | null =>
-    getOrInsert(folders, folder, () =>
+    folders.getOrInsertComputed(folder, () =>
       orNull(() => dir.stat(folder)) === null ? isOnlyInICloud(dir, folder) : null,
     );
   for (const number of namedFiles(state, options.under) ?? state.entries.unmarked(seen)) {

@@ -4,7 +4,7 @@
  * `staleSaveEvidence.ts` decides whether a save is of that kind.
  */
 import { equalBytes, fromHex, toHex } from '../../core/bytes.js';
-import { getOrInsert, pushTo } from '../../core/collections.js';
+import { pushTo } from '../../core/collections.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { REPLACED_VERSIONS_MAX } from '../../core/limits.js';
@@ -193,7 +193,7 @@ export function readReplacedVersions(
     if (searched.size >= SEARCHED_NODES_MAX)
       return (all ??= versionsIn(file.records(), nowMs, facts, isJustSaved)).get(node);
     const search = () => versionsIn(file.recordsOf(node), nowMs, facts, isJustSaved).get(node);
-    return getOrInsert(searched, node, search);
+    return searched.getOrInsertComputed(node, search);
   };
   return { get, held, editors: facts };
 }

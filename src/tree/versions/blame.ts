@@ -2,7 +2,7 @@
  * Finds the commit that last changed each line of a file. It follows the lines backwards through the
  * versions that their authors saw. At a merge, each line goes on to the side that has it.
  */
-import { lowerBound, RecentCache, getOrInsert } from '../../core/collections.js';
+import { lowerBound, RecentCache } from '../../core/collections.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
@@ -171,7 +171,7 @@ class LineTracer {
   }
 
   private textAfter(commit: AnyCommit): string {
-    return getOrInsert(this.texts, keyOfCommit(commit), () =>
+    return this.texts.getOrInsertComputed(keyOfCommit(commit), () =>
       this.textAt(this.versions.after(commit)),
     );
   }

@@ -6,7 +6,6 @@
  * right even if an older program has changed the index. A purge and a revocation drop the note anyway.
  */
 import { utf8 } from '../../core/bytes.js';
-import { getOrInsert } from '../../core/collections.js';
 import { parseJson } from '../../core/encoding/json.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
@@ -69,7 +68,7 @@ class TextsByLines {
   private numberOf(line: string, next: number, numbers: Map<string, number>): number {
     // An empty line among new ones is stored again, so that it doesn't end their range.
     if (line === '' && next === this.lines.length) return this.append(line);
-    return getOrInsert(numbers, line, () => this.append(line));
+    return numbers.getOrInsertComputed(line, () => this.append(line));
   }
 
   private append(line: string): number {

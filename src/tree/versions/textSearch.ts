@@ -1,6 +1,5 @@
 /** Finds the commits that changed how often a text occurs in a file, like `git log -S`. */
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
-import { getOrInsert } from '../../core/collections.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { TextRun } from '../../core/model/op.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
@@ -82,7 +81,7 @@ export class TextSearch {
     if (file.otherOpsIn({ log, seq }).length > 0) return true;
     // After a void op, positions count text that doesn't show.
     if (present.document?.whiteout !== false) return true;
-    const byLog = getOrInsert(this.replayed, document, () => new Map<LogId, ReplayedOps>());
+    const byLog = this.replayed.getOrInsertComputed(document, () => new Map<LogId, ReplayedOps>());
     const first = document.countUpTo(log, seq - 1);
     for (let position = document.countUpTo(log, seq) - 1; position >= first; position--) {
       let ops = byLog.get(log);

@@ -2,7 +2,7 @@
  * Reads many versions of single files, for diffs, searches and blame. `repo/past/past.ts` folds a file
  * again for each moment, so a walk through its history would take quadratic time there.
  */
-import { lowerBound, RecentCache, getOrInsert } from '../../core/collections.js';
+import { lowerBound, RecentCache } from '../../core/collections.js';
 import { stampLog, stampTime, type Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { StrongChange } from '../../core/model/strong.js';
@@ -76,7 +76,9 @@ export class Versions {
 
   /** A commit with everything that its author had seen. */
   after(commit: AnyCommit): CommitMoment {
-    return getOrInsert(this.pasts, keyOfCommit(commit), () => momentOfCommit(this.replica, commit));
+    return this.pasts.getOrInsertComputed(keyOfCommit(commit), () =>
+      momentOfCommit(this.replica, commit),
+    );
   }
 
   /** The same without the commit itself. */
@@ -158,7 +160,7 @@ class VersionFold extends Fold {
   }
 
   override node(id: NodeId): NodeRecord {
-    return getOrInsert(this.records, id, () => this.versions.of(id).recordAt(this.moment));
+    return this.records.getOrInsertComputed(id, () => this.versions.of(id).recordAt(this.moment));
   }
 
   shows(id: NodeId): boolean {

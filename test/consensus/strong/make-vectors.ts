@@ -1,5 +1,5 @@
 /**
- * Writes test/vectors/strong.json: `npx tsx test/consensus/strong/make-vectors.ts`. Keys, nonces
+ * Writes test/vectors/strong.json: `node --import ./scripts/typescript.mjs test/consensus/strong/make-vectors.ts`. Keys, nonces
  * and signatures have fixed seeds, so the file changes only with the format or this list.
  */
 import { writeFileSync } from 'node:fs';

@@ -226,7 +226,13 @@ class Stranger {
     listen: number | null = null,
   ): Promise<Stranger> {
     const script = join(ROOT, 'test/system/product/lanstranger.ts');
-    const [command = '', ...words] = [...launcher, process.execPath, '--import', 'tsx', script];
+    const [command = '', ...words] = [
+      ...launcher,
+      process.execPath,
+      '--import',
+      './scripts/typescript.mjs',
+      script,
+    ];
     const child = spawn(command, words, { cwd: ROOT });
     const stranger = new Stranger(child);
     let ready = false;

@@ -7,7 +7,6 @@ import { wn } from '../../../core/hints/commandLine.js';
 import { STRONG_ACTIONS_MAX } from '../../../consensus/limits.js';
 import { requestOfEntry } from '../../../consensus/purge/eraseLedger.js';
 import { standInOfEntry } from '../../../consensus/strong/standIn.js';
-import { getOrInsert } from '../../../core/collections.js';
 import { assert, WnError } from '../../../core/errors.js';
 import { stampTime } from '../../../core/model/hlc.js';
 import { nodeId, type NodeId } from '../../../core/model/ids.js';
@@ -39,7 +38,9 @@ export function creationSteps(
     });
   }
   if (cache.size >= CACHED_MAX) cache.clear();
-  return chain.slice(1).map((id) => getOrInsert(cache, id, () => findStep(replica, ledger, id)));
+  return chain
+    .slice(1)
+    .map((id) => cache.getOrInsertComputed(id, () => findStep(replica, ledger, id)));
 }
 
 function findStep(replica: Replica, ledger: Ledger, node: NodeId): CreationStep {

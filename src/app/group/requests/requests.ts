@@ -1,6 +1,6 @@
 /** Builds and signs requests to the group, with the capability and proofs that they need. */
 import { signedLinksOf } from '../../../caps/attenuate.js';
-import { slicesOf, getOrInsert } from '../../../core/collections.js';
+import { slicesOf } from '../../../core/collections.js';
 import { assert } from '../../../core/errors.js';
 import type { Signer } from '../../../core/model/crypto.js';
 import { hlcFromMs, hlcMs, nextHlc, type Hlc } from '../../../core/model/hlc.js';
@@ -269,7 +269,10 @@ function nodesOf(action: Action): readonly NodeId[] {
 const encodedCaps = new WeakMap<Cap, Uint8Array>();
 
 function carried({ cap, sig }: SignedCap): EncodedSignedCap {
-  return { cap: getOrInsert(encodedCaps, cap, () => encodeCap(cap)), sig: sig ?? new Uint8Array() };
+  return {
+    cap: encodedCaps.getOrInsertComputed(cap, () => encodeCap(cap)),
+    sig: sig ?? new Uint8Array(),
+  };
 }
 
 /**

@@ -3,7 +3,6 @@
  * ledger alike. While `wn up` has a link to the device, sessions go through that one instead.
  */
 import { onFirstFrame, overrideChannel } from '../../../core/channels.js';
-import { getOrInsert } from '../../../core/collections.js';
 import { closeConnection, firstConnection, givenUpError } from '../../../core/firstConnection.js';
 import type { DeviceId } from '../../../core/model/ids.js';
 import type { Connection } from '../../../node/net/connection.js';
@@ -58,7 +57,7 @@ const pools = new WeakMap<Replica, LinkPool>();
 
 /** The pool closes with the replica. */
 export function linkPoolOf(replica: Replica): LinkPool {
-  return getOrInsert(pools, replica, () => new LinkPool(replica));
+  return pools.getOrInsertComputed(replica, () => new LinkPool(replica));
 }
 
 export class LinkPool {

@@ -9,7 +9,7 @@ import type { Context } from '../../workspace/context.js';
 import { logDebug } from '../../workspace/debugLog.js';
 import type { Repository } from '../../workspace/repository.js';
 import { sshCommand } from './sshCall.js';
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { deviceHomeFolder } from '../../../node/home.js';
 import { RequestPause } from '../../../node/net/requestPause.js';
 import { isSlotWriter, workspaceFolderName } from '../../../sync/storage/names.js';
@@ -61,7 +61,7 @@ export class OpenedStorage {
   private cache: CacheFile | null = null;
 
   constructor(context: Context, address: StorageAddress, defersLargeFiles = false) {
-    const name = createHash('sha256').update(JSON.stringify(address)).digest('hex').slice(0, 32);
+    const name = hash('sha256', JSON.stringify(address), 'hex').slice(0, 32);
     this.storage = openAdapter(context, address, {
       cache: { load: async () => null, save: async (bytes) => this.cache?.save(bytes) },
       // A clone that fails leaves no folder, so its download waits in the device's home.

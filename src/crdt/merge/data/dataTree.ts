@@ -4,7 +4,7 @@
  * create these trees.
  */
 
-import { internKey, getOrInsert } from '../../../core/collections.js';
+import { internKey } from '../../../core/collections.js';
 import { nullIfThrows } from '../../../core/errors.js';
 
 export type DataNode = ScalarNode | CollectionNode;
@@ -117,7 +117,7 @@ export class ValueInterner {
   /** `valueOf` returns the value as text. Only strings are in quotes. */
   scalar(text: string, valueOf: () => string): ScalarNode {
     const make = (): ScalarNode => ({ kind: 'scalar', id: internKey(valueOf(), this.ids), text });
-    return getOrInsert(this.scalars, text, make);
+    return this.scalars.getOrInsertComputed(text, make);
   }
 
   /** Ignores the order of a map's keys. A key may occur twice. */

@@ -1,5 +1,5 @@
 /** Finds the columns and rows of a table's base in one side's version of it. */
-import { getOrInsert, compareStrings } from '../../../core/collections.js';
+import { compareStrings } from '../../../core/collections.js';
 import { Pairing, type Likeness } from '../common/pairing.js';
 import { countShared } from '../common/units.js';
 import { valueAt, type Row, type Table } from './table.js';
@@ -115,7 +115,7 @@ function columnLikeness(
   const rowsOf = (table: Table, version: 0 | 1) => {
     const first = isHeaded ? [] : [table.header];
     // Sorted, so that both versions give the same sample if one side has reordered the rows.
-    return getOrInsert(labelled, table, () =>
+    return labelled.getOrInsertComputed(table, () =>
       [...first, ...dataRowsOf(table)]
         .map((row) => [labelOf(row, version), row] as const)
         .sort(([one], [other]) => compareStrings(one, other))
@@ -157,7 +157,7 @@ function pairRows(
   const recent = new Map<Row, readonly string[]>();
   const cachedValuesOf = (row: Row): readonly string[] => {
     if (recent.size > CACHED_ROWS_MAX) recent.clear();
-    return getOrInsert(recent, row, () => valuesOf(row));
+    return recent.getOrInsertComputed(row, () => valuesOf(row));
   };
   const share = (one: Row, other: Row): number =>
     shareOfEqual(cachedValuesOf(one), cachedValuesOf(other));

@@ -12,7 +12,6 @@ import {
   type Fd,
   type Inode,
 } from '@bjorn3/browser_wasi_shim';
-import { getOrInsert } from '../../../core/collections.js';
 import type { Scratch } from '../fileContent.js';
 import { MODULE_FILES_BYTES_MAX, MODULE_FILES_MAX, MODULE_WRITTEN_BYTES_MAX } from '../limits.js';
 import { contentOfPages, PageWriter, readPages, type PagedFile } from './pages.js';
@@ -145,7 +144,7 @@ export class ModuleFileSystem {
   }
 
   private contentOf(file: File): PagedFile {
-    return getOrInsert(this.contents, file, () => ({ size: 0, pages: [] }));
+    return this.contents.getOrInsertComputed(file, () => ({ size: 0, pages: [] }));
   }
 
   private isSame(a: PagedFile, b: PagedFile): boolean {

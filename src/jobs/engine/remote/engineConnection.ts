@@ -52,8 +52,7 @@ export class EngineConnection {
   private readonly pending = new Map<number, PendingRequest>();
   private cancelTimeout: () => void = () => undefined;
   private refused: string | null = null;
-  private resolveReady: () => void = () => undefined;
-  private rejectReady: (error: Error) => void = () => undefined;
+  private readiness: PromiseWithResolvers<void> | undefined;
 
   /** `giveUp` kills the engine's process or closes the connection to it, even if it is busy. */
   constructor(
@@ -71,9 +70,7 @@ export class EngineConnection {
    */
   ready(): Promise<void> {
     this.startTimeout();
-    return new Promise(
-      (resolve, reject) => ([this.resolveReady, this.rejectReady] = [resolve, reject]),
-    );
+    return (this.readiness = Promise.withResolvers()).promise;
   }
 
   /** Throws `EngineEndedError`. */
@@ -105,7 +102,7 @@ export class EngineConnection {
       for await (const [message, attachment] of this.messages.received(
         this.options.createScratch,
       )) {
-        this.resolveReady();
+        this.readiness?.resolve();
         if ('refused' in message) this.refused = message.refused;
         if ('id' in message && this.pending.has(message.id)) {
           this.pending.get(message.id)?.resolve({ ...message, attachment });
@@ -134,7 +131,7 @@ export class EngineConnection {
     this.isOpen = false;
     this.cancelTimeout();
     this.giveUp();
-    this.rejectReady(new Error('it ended at once'));
+    this.readiness?.reject(new Error('it ended at once'));
     const all = [...this.pending.values()];
     const blamed = all.find(({ isModule }) => !isModule) ?? all[0];
     for (const one of all) one.reject(new EngineEndedError(one === blamed, this.refused));

@@ -7,7 +7,6 @@ import { createCipheriv, createHash } from 'node:crypto';
 import { existsSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { getOrInsert } from '../../../../src/core/collections.js';
 import type { Answer } from '../../../commands/machine.js';
 import {
   filesBelow,
@@ -72,7 +71,7 @@ export abstract class Store {
   }
 
   #markersIn(file: NamedBytes): readonly string[] {
-    return getOrInsert(this.#searched, versionOf(file), () => {
+    return this.#searched.getOrInsertComputed(versionOf(file), () => {
       try {
         return findSecrets([file], MARKER, this.keys()).map((line) => line.split(': ')[1]!);
       } catch (error) {
