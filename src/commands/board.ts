@@ -13,6 +13,8 @@ import { readTlsFiles } from '../board/server.js';
 import { openBrowser } from '../node/openBrowser.js';
 
 const PHONE_RIGHTS_MS = 30 * 86_400_000;
+/** Without TLS, others in the network can copy the phone's cookie, and use it until the rights end. */
+const UNENCRYPTED_PHONE_RIGHTS_MS = 86_400_000;
 
 export default class Board extends ServerCommand<typeof Board> {
   static override readonly summary = 'Show tasks, notes and devices in the browser';
@@ -46,9 +48,9 @@ export default class Board extends ServerCommand<typeof Board> {
     phone: Flags.boolean({ description: 'Let a phone in the local network use the board.' }),
     ...phoneRightFlags,
     for: Flags.duration({
-      default: PHONE_RIGHTS_MS,
       dependsOn: ['phone'],
-      description: 'How long the phone’s rights are valid (30d); 0 means for ever.',
+      description:
+        'How long the phone’s rights are valid (30d, or 1d without TLS); 0 means for ever.',
     }),
     at: Flags.string({
       helpValue: 'URL',
@@ -104,7 +106,10 @@ export default class Board extends ServerCommand<typeof Board> {
   }
 
   private rights(): DelegationOptions {
-    const { act, path = null, for: forMs } = this.flags;
+    const { act, path = null, phone, at, 'tls-cert': cert } = this.flags;
+    const hasTls = at === undefined ? cert !== undefined : URL.parse(at)?.protocol === 'https:';
+    const forMs =
+      this.flags.for ?? (phone && !hasTls ? UNENCRYPTED_PHONE_RIGHTS_MS : PHONE_RIGHTS_MS);
     return { act, path, expiresMs: forMs === 0 ? null : forMs };
   }
 

@@ -11,6 +11,29 @@ const [INSIDE, OUTSIDE] = ['tasks/cake.md', 'other/plan.md'];
 const TLS = ['--tls-cert', '../cert.pem', '--tls-key', '../key.pem'];
 const HOUR_MS = 3_600_000;
 
+describe('the rights of a phone', () => {
+  const HERE = ['--phone', '--host', '127.0.0.1'];
+  for (const [days, flags] of [
+    [1, HERE],
+    [7, [...HERE, '--for', '7d']],
+    [30, [...HERE, ...TLS]],
+    [1, ['--phone', '--at', 'http://127.0.0.1:1']],
+    [30, ['--phone', '--at', 'https://127.0.0.1:1']],
+  ] as const) {
+    it(`last ${days}d after wn board ${flags.join(' ')}`, async () => {
+      const { desk, dispose } = await workspaceOfOne({ [INSIDE]: TASK });
+      const { cert, key } = new Authority().issue({ names: ['127.0.0.1'] });
+      desk.write('../cert.pem', cert);
+      desk.write('../key.pem', key);
+      const board = await desk.serve('board', ...flags);
+      await board.stop().finally(dispose);
+      const { expires } = board as typeof board & { expires: string };
+      const hours = (Date.parse(expires) - sharedClock(desk).wallMs()) / HOUR_MS;
+      assert.equal(Math.round(hours), days * 24);
+    });
+  }
+});
+
 for (const host of ['wn board --phone', 'an anchor']) {
   describe(`a guest over HTTPS at ${host}`, () => {
     const authority = new Authority();
