@@ -9,12 +9,13 @@ import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { hlcMs } from '../../core/model/hlc.js';
-import { showId, type DeviceId } from '../../core/model/ids.js';
+import { showId, type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import type { Path } from '../../core/ports.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { removeFoldersOfKilledWorkers } from '../../node/workDir/jobFolder.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
+import type { Draft } from '../../repo/draft.js';
 import { commitsNewestFirst, frontierNow, type AcceptedOrder } from '../../repo/history/api.js';
 import { isRunner } from '../../repo/introduction.js';
 import {
@@ -28,6 +29,7 @@ import type { Replica } from '../../repo/replica.js';
 import { checkSignerOwnsCopy } from '../../repo/rights/api.js';
 import { editsOfPurgedFiles, eraseTraces } from '../../repo/upkeep/api.js';
 import type { PurgedFiles } from '../../tree/commit/purgedFiles.js';
+import { isLateInPurgedFolder } from '../../tree/write/purgedFolders.js';
 import type { PurgeStep } from '../../tree/commit/purgeStep.js';
 import { letGoOfWorkspaces } from '../../node/warm/askProcess.js';
 import type { Context } from './context.js';
@@ -69,6 +71,7 @@ export async function afterPurge(context: Context, copy: PurgedCopy, at: PurgeSt
     await copy.arrivals.notePurge(at.names);
   } else if (at.step === 'releasing') await noteReleasedFiles(copy, at.files);
   else {
+    await deleteLateFiles(copy, at.withheld);
     await copy.arrivals.endPurge();
     await reportErasureIfDue(copy);
   }
@@ -85,6 +88,24 @@ async function noteReleasedFiles(repository: PurgedCopy, files: PurgedFiles): Pr
   const notices = noticesOf({ ...files, setAside }, (path) => join(location.data, path));
   await writeJsonList(storage, NOTICES, [...new Set([...readPurgeNotices(replica), ...notices])]);
   await storage.replace(UNREPORTED_ERASURE, new Uint8Array());
+}
+
+/** Takes this device's late files out of the workspace. They are untracked here, so they stay on disk. */
+async function deleteLateFiles(copy: PurgedCopy, withheld: readonly string[]): Promise<void> {
+  const { replica } = copy;
+  const { view, purges, history, device } = replica;
+  const isOwn = (node: NodeId): boolean =>
+    !purges.scope.nodes.has(node) &&
+    view
+      .record(node)
+      .touches.keys()
+      .some((log) => history.log(log)?.dev === device);
+  const late = withheld.filter((path) => isLateInPurgedFolder(replica, path));
+  const nodes = late.flatMap((path) => view.entry(path)!.united).filter(isOwn);
+  if (nodes.length === 0) return;
+  await tryCommit(copy, 'keep the files of a purged folder on this device', (draft) => {
+    for (const node of nodes) draft.add({ op: 'delete', node });
+  });
 }
 
 /** Removes the lines that name a purged file from the logs of `wn up` and of schedules. */
@@ -167,18 +188,32 @@ async function reportErasureIfDue(copy: PurgedCopy): Promise<void> {
  * hold that commit, so their `wn status` asks for an update.
  */
 async function commitReport(
-  { replica, signer }: PurgedCopy,
+  copy: PurgedCopy,
   order: AcceptedOrder,
   report: ErasureReport,
 ): Promise<void> {
+  const { replica } = copy;
   if (isRunner(replica)) return;
-  if (erasureReportOf(replica, replica.device, order) === report) return;
+  const reports = reportsByLog(replica, replica.device, order);
+  const own = reports.get(replica.author.log ?? '');
+  // Each copy reports its own leftovers. Other reports may come from any copy of this device.
+  if (report === (report === 'partly' ? own : (own ?? reports.values().next().value))) return;
+  await tryCommit(copy, reportMessage(order, report), (draft) => {
+    draft.beginSaltWith(markedSalt(REPORT_MARKS[report]));
+    draft.add({ op: 'format', version: FORMAT_WITH_PURGES });
+  });
+}
+
+async function tryCommit(
+  { replica, signer }: PurgedCopy,
+  message: string,
+  fill: (draft: Draft) => void,
+): Promise<void> {
   try {
     const key = await signer();
     checkSignerOwnsCopy(replica, key);
-    const draft = await replica.author.draft(reportMessage(order, report));
-    draft.beginSaltWith(markedSalt(REPORT_MARKS[report]));
-    draft.add({ op: 'format', version: FORMAT_WITH_PURGES });
+    const draft = await replica.author.draft(message);
+    fill(draft);
     replica.author.commit(draft);
   } catch (error) {
     // This process lacks the key or a right, or its clock is behind. The erasure is done anyway.
@@ -188,24 +223,39 @@ async function commitReport(
   await replica.flush(await signer());
 }
 
-/** The device's newest report on this order. Null if there is none. */
+/**
+ * The device's newest report on this order. Null if there is none. A device may have several copies,
+ * and the report of a clean one must not hide the leftovers of another.
+ */
 export function erasureReportOf(
-  { history, fold }: Replica,
+  replica: Replica,
   device: DeviceId,
   order: AcceptedOrder,
 ): ErasureReport | null {
+  const reports = [...reportsByLog(replica, device, order).values()];
+  return reports.includes('partly') ? 'partly' : (reports[0] ?? null);
+}
+
+/** The last report in each log of the device, newest first. Each copy writes a log of its own. */
+function reportsByLog(
+  { history, fold }: Replica,
+  device: DeviceId,
+  order: AcceptedOrder,
+): ReadonlyMap<LogId, ErasureReport> {
+  const reports = new Map<LogId, ErasureReport>();
   const own = [...frontierNow(history)].filter(([log]) => history.log(log)?.dev === device);
   for (const ref of commitsNewestFirst(history, new Map(own))) {
     // A day allows for clocks that differ.
     if (hlcMs(ref.record.hlc) < order.timeMs - STRONG_STAMP_AGE_MAX_MS) break;
+    if (reports.has(ref.log)) continue;
     for (const group of fold.groups.of(history.commit(ref))) {
       const found = (['erased', 'kept'] as const).find(
         (report) => group?.msg === reportMessage(order, report),
       );
       if (group == null || found === undefined) continue;
-      if (saltAfterMark(group.salt, REPORT_MARKS[found])) return found;
-      return found === 'kept' ? 'partly' : 'unchecked';
+      const isMarked = saltAfterMark(group.salt, REPORT_MARKS[found]) !== null;
+      reports.set(ref.log, isMarked ? found : found === 'kept' ? 'partly' : 'unchecked');
     }
   }
-  return null;
+  return reports;
 }

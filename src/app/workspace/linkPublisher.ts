@@ -226,7 +226,10 @@ export class LinkPublisher implements Publisher {
     // The report of the erasure has waited for this.
     if (old.purges < work.replica.purges.all.length)
       await exclusive(() =>
-        work.replica.transact(() => work.onPurge({ step: 'updated' }), work.lockTimeoutMs),
+        work.replica.transact(
+          () => work.onPurge({ step: 'updated', withheld: [] }),
+          work.lockTimeoutMs,
+        ),
       ).catch(rethrowIfBug);
     return failure;
   }

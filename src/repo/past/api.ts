@@ -1,6 +1,7 @@
 /** What other layers may use of earlier states. */
 export {
   frontierBeforeEntry,
+  lastEntryOf,
   momentOfCommit,
   momentWithout,
   type CommitMoment,

@@ -61,7 +61,7 @@ export function frontierBeforeEntry(replica: ReplicaState, index: number): Front
 }
 
 /** The last entry that a commit's author had, as far as this copy has it. */
-function lastEntryOf({ strong, history }: ReplicaState, commit: CommitRef): number {
+export function lastEntryOf({ strong, history }: ReplicaState, commit: CommitRef): number {
   if (strong.index === 0) return 0;
   const mark = entryMarkAt(history, commit);
   if (mark !== null) {

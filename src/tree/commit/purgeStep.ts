@@ -8,4 +8,4 @@ export type PurgeStep =
   /** Before the purged files leave the folder. */
   | { readonly step: 'releasing'; readonly files: PurgedFiles }
   /** After each update of the files, in a workspace that has a purge. */
-  | { readonly step: 'updated' };
+  | { readonly step: 'updated'; readonly withheld: readonly string[] };

@@ -14,6 +14,7 @@ import type { WritePlanInput } from '../write/plan.js';
 import { namedOnlyAfterEntry, unsyncedAfterWriting } from '../write/withheld.js';
 import { removeStaleSaveNotes } from '../text/staleSaveNotes.js';
 import { forgetPurgedEntries } from './purgedEntries.js';
+import { orderOfFolderAt } from '../write/purgedFolders.js';
 import { heldPointOf } from '../scan/heldDisks.js';
 
 /** What the user of this copy must know about a purge. */
@@ -59,6 +60,12 @@ export async function releasePurgedFiles(
     purges.all.flatMap((order) => order.targets.nodes.map((node) => [node, order] as const)),
   );
   const [isUnsynced, repositoryOf] = [unsyncedAfterWriting(input), repositoryFinder(dir)];
+  // Otherwise a late file would follow its folder to the name `purged`, with all that is ignored there.
+  for (const entry of state.entries.values()) {
+    if (orderOf.has(entry.node) || !isUnsynced(entry)) continue;
+    const order = orderOfFolderAt(replica, replica.view.pathOf(entry.node) ?? '');
+    if (order !== undefined) orderOf.set(entry.node, order);
+  }
   // Files on a disk that is away, or in an inner repository, stay recorded until wn may remove them.
   const isDue = (entry: TreeEntry): boolean =>
     orderOf.has(entry.node) &&

@@ -215,7 +215,8 @@ export class WorkCopy {
     const isPurging = await this.beginPurges(state);
     const finished = await this.materialise(state);
     if (isPurging) await finishPurgedFiles(this.materialiseInput(state));
-    if (!this.replica.purges.isEmpty) await this.onPurge({ step: 'updated' });
+    if (!this.replica.purges.isEmpty)
+      await this.onPurge({ step: 'updated', withheld: finished.withheld });
     const result = await work(state, finished);
     if (hasPending) await endUnchangedCommits(places);
     if (hashOfSchema(state) !== schemaHash) await this.revalidateFields(state);

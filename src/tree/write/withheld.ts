@@ -15,6 +15,7 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import { statOf } from './onDisk.js';
 import type { PlanState, WritePlanInput } from './plan.js';
+import { isLateInPurgedFolder } from './purgedFolders.js';
 import type { WriteTargets } from './targets.js';
 import { isUpToDate } from './upToDate.js';
 
@@ -52,13 +53,14 @@ export function namedOnlyAfterEntry(places: Places, index: number): UnsyncedTest
 
 /**
  * A file that doesn't sync is still written where there is none, as in a new clone. It also follows
- * a move.
+ * a move. The late files of a purged folder do neither.
  */
 export function isWithheld(
   { replica, dir, seenOnce, isUnsynced }: PlanState,
   to: Pick<ViewEntry, 'path' | 'type'>,
   known: TreeEntry | null,
 ): boolean {
+  if (isLateInPurgedFolder(replica, to.path)) return true;
   // Asks the disk first, because the rules of each folder above take longer to find.
   const isFree = known === null && orNull(() => seenOnce.stat(to.path) === null) === true;
   if (isFree || to.type === 'folder' || !isUnsynced(to)) return false;

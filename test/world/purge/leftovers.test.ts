@@ -64,6 +64,30 @@ describe('what a purge leaves in a copy', () => {
       }));
   }
 
+  for (const [when, hasSecondCopy] of [
+    ['before', false],
+    ['after', false],
+    ['before', true],
+  ] as const) {
+    it(`is named until the user deletes it: .wn-former from ${when} the purge${hasSecondCopy ? ', beside a clean copy of that device' : ''}`, () =>
+      inWorld(async (world) => {
+        const [ann, ben] = await startPair(world);
+        const [ticket, usb] = [join(world.root, 'again'), join(world.root, 'usb')];
+        await ann.ok('invite', '--act', 'write', '--out', ticket);
+        await ann.ok('sync');
+        if (when === 'before') await ben.ok('join', ticket, '.', '--fresh');
+        if (hasSecondCopy) await ben.ok('clone', '.', usb);
+        await ann.ok('purge', 'conf/db.conf', '--yes');
+        if (when === 'after') await ben.ok('join', ticket, '.', '--fresh');
+        await ben.run('sync');
+        if (hasSecondCopy) await ben.run('-C', usb, 'sync');
+        assert.equal((await stateOfBen(ann, ben)).erased, false);
+        assert.match((await ben.ok('purge', '--status')).left.join(), /\.wn-former$/);
+        rmSync(join(ben.folder, '.wn-former'), { recursive: true });
+        assert.equal((await stateOfBen(ann, ben)).erased, true);
+      }));
+  }
+
   it('is named until the hook has got it: the path of a purged file', () =>
     inWorld(async (world) => {
       const [ann, ben] = await startPair(world);
