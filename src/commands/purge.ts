@@ -54,7 +54,10 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     status: Flags.boolean({ description: 'Show which devices and remotes have erased.' }),
     yes: Flags.boolean({ description: 'Don’t ask.' }),
     force: Flags.boolean({
-      description: 'With --keep, also commit a new secret in a file that you name.',
+      description: 'With --keep, go on although a file that you name has a secret.',
+    }),
+    'send-deleted': Flags.boolean({
+      description: 'Go on although that sends other files that you deleted before a sync.',
     }),
     timeout: timeoutFlag,
   };
@@ -88,6 +91,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     const result = await purge(this.context, repository, request, {
       timeoutMs,
       force: this.flags.force,
+      sendsDeleted: this.flags['send-deleted'],
       confirm: async (preview) => yes || this.ask(preview),
       relatedFiles: filesBesideJobs,
       otherVersions: failedOutputsWith,
@@ -118,7 +122,8 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
 
   protected render(result: PurgeResult | PurgeStatus, out: TextOutput): void {
     if ('paths' in result) renderPurged(result, out);
-    else if (result.purges.length === 0) return out.line('nothing was ever purged here');
+    else if (result.purges.length + result.left.length === 0)
+      return out.line('nothing was ever purged here');
     else {
       for (const { id, time, by, member, worknodes, messages, uncheckedOn } of result.purges) {
         const ofMessages = messages === 1 ? 'a message' : `${messages} messages`;

@@ -134,8 +134,7 @@ describe('a dry run', () => {
       ]);
       assert.deepEqual((await ann.ok('pull', '--dry-run')).historyOnly, []);
 
-      for (const { path, deleted } of historyOnly as Json[])
-        await ann.ok('purge', path, '--yes', ...(deleted ? [] : ['--keep']));
+      await ann.ok('purge', ...(historyOnly as Json[]).map(({ path }) => path), '--keep', '--yes');
       assert.deepEqual((await ann.ok('sync', '--dry-run')).historyOnly, []);
       await ann.ok('sync');
       assert.equal(ben.read('part.md'), 'part.md\nfine\n');

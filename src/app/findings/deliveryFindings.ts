@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { pathForShell, shell, wn } from '../../core/hints/commandLine.js';
 import { named, say } from '../../core/phrase.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
+import { hasPurgedContent } from '../../repo/purge/api.js';
 import { PURGED_EDITS_FOLDER } from '../../tree/commit/purgedFiles.js';
 import { ASIDE_FOLDER } from '../../tree/write/editsInTheWay.js';
 import { countWithNoun } from '../results/counted.js';
@@ -41,6 +42,11 @@ export function deliveryFindings(
   }
   if (!replica.purges.isEmpty)
     found.push(...purgedEditFindings(join(location.data, PURGED_EDITS_FOLDER)));
+  if (hasPurgedContent(replica)) {
+    const message = 'a purge hasn’t finished here, so its content is still on this disk';
+    const repair = say`free space if the disk is full, then run: ${wn('sync')}`;
+    found.push(finding('unfinished_purge', { message, repair }));
+  }
   return found;
 }
 

@@ -71,6 +71,7 @@ const KINDS = {
 
   unwritable: { check: 'disk', level: 'problem', holdsWork: false },
   damaged: { check: 'disk', level: 'problem', holdsWork: true },
+  unfinished_purge: { check: 'disk', level: 'problem', holdsWork: true },
   no_history: { check: 'commits', level: 'problem', holdsWork: true },
   incomplete_commits: { check: 'commits', level: 'problem', holdsWork: true },
   pending: { check: 'commits', level: 'problem', holdsWork: true },

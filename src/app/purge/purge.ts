@@ -1,14 +1,18 @@
 /** `wn purge`: finds what to erase, asks, has the group decide, erases here, and tells the remotes. */
 import { utf8 } from '../../core/bytes.js';
 import { WnError, hasCode, rethrowIfBug, joinHints, withHint } from '../../core/errors.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { corrected, wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/api.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { firstFew } from '../../core/text/firstFew.js';
+import { hasPurgedContent, noRoomForPurge } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { findDamagedCommits } from '../../repo/upkeep/api.js';
 import { LEAVES_FILES, ownOrderPath } from '../../tree/commit/purgedFiles.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { secretsIn, versionOnDisk } from '../../tree/scan/fileSecrets.js';
 import { SecretError } from '../../tree/scan/secretCheck.js';
 import { ConsensusClient } from '../group/client.js';
 import { unsentTest } from '../history/unsent.js';
@@ -18,7 +22,7 @@ import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { explainDamage, pullLostCommits } from '../sync/healStep.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
-import type { Context } from '../workspace/context.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { mayPurge } from '../workspace/mayPurge.js';
 import type { Repository } from '../workspace/repository.js';
 import { confirmSecrets } from '../workspace/secretQuestions.js';
@@ -63,8 +67,10 @@ export interface PurgeResult extends PurgePreview, PurgeStatus {
 
 export interface PurgeOptions {
   readonly timeoutMs: number;
-  /** Go on even if a kept file that is named has a new secret. */
+  /** Go on even if a kept file that is named has a secret. */
   readonly force?: boolean;
+  /** Go on even if that sends other files that were deleted before they were sent. */
+  readonly sendsDeleted?: boolean;
   /** Returns false to stop before anything is erased. */
   readonly confirm: (preview: PurgePreview) => Promise<boolean>;
   /** The further files that are erased with these, such as a job's output. */
@@ -78,7 +84,7 @@ export interface PurgeOptions {
   ) => Promise<readonly UserText[]>;
 }
 
-/** Throws `denied`, `no_quorum`, `not_found` or `conflict` before anything is erased. */
+/** Throws `denied`, `no_quorum`, `not_found`, `secret` or `conflict` before anything is erased. */
 export async function purge(
   context: Context,
   repository: Repository,
@@ -90,9 +96,10 @@ export async function purge(
   // A purge reads every commit, so it would meet any damage.
   if (await replica.transact(() => findDamagedCommits(replica), context.lockTimeoutMs, false))
     await pullLostCommits(context, repository, { remotes: namedRemotes(replica), lan: null });
-  return orderAndErase(context, repository, request, options).catch((error: unknown) =>
-    explainDamage(repository, error),
-  );
+  const ordersBefore = replica.purges.all.length;
+  return orderAndErase(context, repository, request, options)
+    .catch((error: unknown) => explainNoRoom(replica, ordersBefore, error))
+    .catch((error: unknown) => explainDamage(repository, error));
 }
 
 function namedRemotes({ config }: Replica): readonly Remote[] {
@@ -103,8 +110,10 @@ async function orderAndErase(
   context: Context,
   repository: Repository,
   request: PurgeRequest,
-  { timeoutMs, force = false, confirm, relatedFiles, otherVersions, stopWriters }: PurgeOptions,
+  options: PurgeOptions,
 ): Promise<PurgeResult> {
+  const { timeoutMs, force, sendsDeleted, confirm, relatedFiles, otherVersions, stopWriters } =
+    options;
   const { replica, own } = repository;
   const { paths: given = [], keep = false, ignore = false } = 'paths' in request ? request : {};
   if (keep) own.followed.refuseOtherVersions();
@@ -129,7 +138,10 @@ async function orderAndErase(
   const isUnsynced = unsyncedTest(own.dir);
   const isIgnored = (path: string): boolean => isUnsynced({ path, type: 'file' });
   const ignored = shown.paths.filter(isIgnored);
-  if (keep) await checkKeptFiles(context, repository, shown.paths, force ? given : []);
+  const goesOn = (path: string): boolean => replica.view.entry(path) !== null && !isIgnored(path);
+  if (keep)
+    await checkKeptFiles(context, repository, shown.paths.filter(goesOn), force ? given : []);
+  if (!sendsDeleted) await checkDeletedUnsent(context, repository, shown.nodes, given);
   if (!(await confirm({ ...shown, tags, ignored })))
     throw new WnError('interrupted', 'nothing was erased');
   const notes = await stopWriters(group, named);
@@ -140,7 +152,6 @@ async function orderAndErase(
   const lastPaths = pathsByNode(replica, selected.nodes);
   const adopted = selected.messages.length > 0 ? quarantineOf(replica).adopted : [];
   const ledger = await group.ledger();
-  const goesOn = (path: string): boolean => replica.view.entry(path) !== null && !isIgnored(path);
   const kept = selected.keeps ? selected.paths.filter(goesOn) : [];
   const { orders, last } = await own.transact(async () => ({
     orders: planOrders(replica, ledger, { ...selected, keepsIgnored: ignore }),
@@ -151,7 +162,7 @@ async function orderAndErase(
   await replica.ports.storage.replace(ownOrderPath(salt), utf8(ignore ? LEAVES_FILES : '\n'));
   // A request that rests on commits sends them first, with what is to be erased. But whoever has a
   // file that stays needs its rule from `.wnignore` before the order.
-  const goesAhead = !ignore || (await areOnlyHere(replica, selected.nodes));
+  const goesAhead = !ignore || selected.nodes.every(await onlyHereTest(replica));
   await sendOrders(group, orders, last, timeoutMs, goesAhead)
     .catch((error: unknown) => {
       if (goesAhead || !isNoRoomThere(error)) throw error;
@@ -188,37 +199,103 @@ async function orderAndErase(
   };
 }
 
-/** A kept file is committed with its edits, so a secret in those needs consent. Throws `secret`. */
+/** A kept file is committed again, so a secret that it still has or has gained needs consent. Throws `secret`. */
 async function checkKeptFiles(
   context: Context,
   { own }: Repository,
   paths: readonly string[],
   forced: readonly string[],
 ): Promise<void> {
-  const [kept, allowed] = [new Set(paths), new Set(forced)];
-  const secrets = (await own.status(paths)).refused.flatMap(({ path, looksLike }) =>
-    looksLike !== undefined && kept.has(path) && !allowed.has(path)
-      ? { path, looksLike, isEdit: true }
-      : [],
-  );
+  const allowed = new Set(forced);
+  const { refused } = await own.status(paths);
+  const gained = new Map(refused.map(({ path, looksLike }) => [path, looksLike]));
+  const tokenIn = (path: string): string | undefined => {
+    const stat = own.dir.stat(path);
+    const found = stat?.kind === 'file' ? secretsIn(versionOnDisk(own.dir, path, stat)) : [];
+    // A name such as `.env` stays, whatever the user removes from the file.
+    return found.find(({ text }) => text !== undefined)?.kind;
+  };
+  const secrets = paths.flatMap((path) => {
+    const looksLike = allowed.has(path) ? undefined : (gained.get(path) ?? tokenIn(path));
+    return looksLike === undefined
+      ? []
+      : { path, looksLike, isEdit: looksLike === gained.get(path) };
+  });
   if (secrets.length === 0 || (await confirmSecrets(context, secrets))) return;
   const files = secrets.map(({ path }) => workspacePath(path));
   throw withHint(
     new SecretError(secrets),
-    say`every member could read it, so remove the secret; to keep it this once, name the file, as in: ${wn('purge', { keep: true, force: true }, files)}`,
+    say`nothing was erased; every member could still read it, so remove the secret; to keep it this once, name the file, as in: ${wn('purge', { keep: true, force: true }, files)}`,
   );
 }
 
+/**
+ * A purge ends with a sync, which sends each commit. Whoever has deleted an unsent file may have
+ * meant to take it back, too. Throws `conflict`.
+ */
+async function checkDeletedUnsent(
+  context: Context,
+  repository: Repository,
+  purged: readonly NodeId[],
+  given: readonly string[],
+): Promise<void> {
+  const paths = await deletedUnsentPaths(repository, new Set(purged));
+  if (paths.length === 0) return;
+  const them = paths.length === 1 ? 'it' : 'them';
+  const message = `this purge would also send ${firstFew(paths)}, which you have deleted but never sent`;
+  if (context.interactive) {
+    await warnEvenIfQuiet(context, message);
+    const text = `Every member can read ${them} in the history then. Send ${them} anyway`;
+    if (await context.prompter.confirm(context, { text, flag: '--send-deleted' })) return;
+  }
+  const all = [...given, ...paths].map(workspacePath);
+  const erase =
+    given.length > 0
+      ? say`to erase ${them}, too: ${corrected('purge', { args: all })}`
+      : say`to erase ${them} first, which sends the message: ${wn('purge', all)}`;
+  const taken = paths.filter((path) => repository.own.dir.stat(path) !== null);
+  const warning =
+    taken.length === 0
+      ? ''
+      : `; that also erases the present ${firstFew(taken)}, so make a copy first`;
+  throw new WnError('conflict', message, {
+    safe: 'nothing was erased or sent',
+    hint: say`${erase}${warning}; to send ${them}: ${corrected('purge', { flags: { 'send-deleted': true } })}`,
+    details: { paths },
+  });
+}
+
+/** Includes the files whose deletion isn't committed yet. */
+async function deletedUnsentPaths(
+  { replica, own }: Repository,
+  except: ReadonlySet<NodeId>,
+): Promise<readonly string[]> {
+  const { view, index, purges } = replica;
+  const isOnlyHere = await onlyHereTest(replica);
+  const unsent = index
+    .nodes()
+    .filter((node) => !except.has(node) && !purges.scope.nodes.has(node))
+    .filter((node) => view.typeOf(node) !== 'folder' && isOnlyHere(node));
+  if (unsent.length === 0) return [];
+  const { changes } = await own.status();
+  const gone = new Set(changes.flatMap(({ path, change }) => (change === 'deleted' ? path : [])));
+  const paths = unsent.flatMap((node) => {
+    const path = lastKnownPath(view, node);
+    return !view.record(node).shown || gone.has(path) ? path : [];
+  });
+  return [...new Set(paths)].sort();
+}
+
 /** A copy without remotes doesn't know who has pulled from it. */
-async function areOnlyHere(replica: Replica, nodes: readonly NodeId[]): Promise<boolean> {
+async function onlyHereTest(replica: Replica): Promise<(node: NodeId) => boolean> {
   const { index, history, strong } = replica;
+  if (namedRemotes(replica).length === 0) return () => false;
   const isUnsent = await unsentTest(replica);
-  const isOnlyHere = (node: NodeId): boolean => {
+  return (node) => {
     const first = index.oldestOpRef(node);
     if (first === undefined || strong.history.touches(node, 0, strong.index)) return false;
     return isUnsent({ log: history.logOfNumber(first.log), seq: first.seq });
   };
-  return namedRemotes(replica).length > 0 && nodes.every(isOnlyHere);
 }
 
 /** Commits the rules before the order, so that the other devices keep their files, too. */
@@ -244,6 +321,16 @@ function explainNoQuorum(error: unknown): never {
   if (!hasCode(error, 'no_quorum')) throw error;
   const unsent = 'if what you want to erase isn’t sent yet, don’t sync before the purge';
   throw withHint(error, joinHints(error.wording.hint, unsent));
+}
+
+function explainNoRoom(replica: Replica, ordersBefore: number, error: unknown): never {
+  // A copy that can't store the group's answer sees only that none has come.
+  if (hasCode(error, 'unknown_outcome'))
+    throw withHint(error, joinHints('the content is still on this disk', error.wording.hint));
+  if (!hasCode(error, 'disk_full')) throw error;
+  if (hasPurgedContent(replica)) throw noRoomForPurge(error);
+  const isErased = replica.purges.all.length > ordersBefore;
+  throw isErased ? error : noRoomForPurge(error, error.wording.hint);
 }
 
 function explainLostRace(error: unknown): never {

@@ -8,7 +8,7 @@ import { say, type UserText } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { AcceptedOrder } from '../../repo/history/api.js';
-import { includesOrder } from '../../repo/purge/api.js';
+import { hasPurgedContent, includesOrder } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { remoteStatePath } from '../../sync/remoteFiles.js';
@@ -95,7 +95,11 @@ export async function purgeStatus(
 ): Promise<PurgeStatus> {
   const { replica } = repository;
   const newest = newestPurge(replica);
-  if (newest === undefined) return { purges: [], devices: [], remotes: [], left: [] };
+  if (newest === undefined) {
+    // A full disk may have had no room to store the first order.
+    const left = hasPurgedContent(replica) ? await leftHere(repository, false) : [];
+    return { purges: [], devices: [], remotes: [], left };
+  }
   const holders = new CapHolderLookup(replica);
   const nameOf = (device: DeviceId): string =>
     deviceNameOrShortKey(showDevice(device), holders.nameOf(device));

@@ -4,7 +4,7 @@
  */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { erasedEntries } from '../../consensus/purge/eraseLedger.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { nullOn, WnError, rethrowIfBug } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { hasUnerasedCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -30,7 +30,8 @@ export async function hasLateContent(replica: Replica): Promise<boolean> {
   if (strong.index <= after) return false;
   const ledger = await openLedger(replica);
   for (const _ of erasedEntries(ledger, purges.scope, after)) return true;
-  await writeJsonCache(ports.storage, SEARCHED, [purges.all.length, ledger.head().index]);
+  const head = [purges.all.length, ledger.head().index];
+  await writeJsonCache(ports.storage, SEARCHED, head).catch(nullOn('disk_full'));
   return false;
 }
 

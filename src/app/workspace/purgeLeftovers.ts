@@ -28,7 +28,8 @@ export async function purgeLeftovers(copy: CopyWithPurges): Promise<readonly Pur
   const { replica, location, arrivals } = copy;
   const left: PurgeLeftover[] = [];
   const add = (text: UserText, needsUser: boolean): void => void left.push({ text, needsUser });
-  if (replica.purges.isDue('logs')) add(say`the purged history; run: ${wn('sync')}`, false);
+  if (replica.purges.isDue('logs') || replica.strong.unreadOrders.length > 0)
+    add(say`the purged history; run: ${wn('sync')}`, false);
   else if (replica.purges.isDue('files') && replica.ports.isBare !== true)
     add(say`the purged files, or notes on them; run: ${wn('sync')}`, false);
   if (isLedgerDue(replica))

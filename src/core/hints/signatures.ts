@@ -84,7 +84,7 @@ export interface Signatures {
   'note': { args: [Word, ...Word[]]; switches: 'force'; options: 'token' | 'timeout' };
   'pair': { args: []; switches: 'own' | 'no-lan'; options: 'act' | 'path' | 'expires' | 'relay' | 'via' | 'out' | 'name' };
   'pull': { args: [...Word[]]; switches: 'commit' | 'allow-mass-change' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'rebase' | 'r' | 'no-rebase' | 'autostash' | 'ff' | 'no-ff' | 'no-edit' | 'ff-only' | 'old-versions'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
-  'purge': { args: [...PathArgument[]]; switches: 'keep' | 'ignore' | 'status' | 'yes' | 'force'; options: 'message' | 'timeout' };
+  'purge': { args: [...PathArgument[]]; switches: 'keep' | 'ignore' | 'status' | 'yes' | 'force' | 'send-deleted'; options: 'message' | 'timeout' };
   'push': { args: [...Word[]]; switches: 'commit' | 'allow-mass-change' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'set-upstream' | 'u' | 'follow-tags' | 'force' | 'f'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
   'quarantine adopt': { args: [...Word[]]; switches: 'all'; options: 'device' | 'token' };
   'quarantine list': { args: []; switches: never; options: 'limit' | 'n' | 'after' };

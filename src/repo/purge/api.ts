@@ -2,6 +2,8 @@
 export { readableCommits } from './chunks.js';
 export {
   erasureStateOf,
+  hasPurgedContent,
+  noRoomForPurge,
   PURGED_IN_HOOK,
   UNREPORTED_ERASURE,
   type ErasureState,

@@ -3,13 +3,13 @@
  * step can be repeated, and counts as done only once it is durable. So after a kill, the next
  * command goes on. `tree/commit/purgedFiles.ts` does the same for the working directory.
  */
-import { nullOn } from '../../core/errors.js';
+import { hasCode, nullOn } from '../../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import { dropChunks } from './dropChunks.js';
 import { findDamagedCommits } from './healSegments.js';
 import { eraseTraces } from './purgeTraces.js';
-import { isLedgerDue } from '../purge/erasureState.js';
+import { isLedgerDue, noRoomForPurge } from '../purge/erasureState.js';
 import { namesInHistory } from '../purge/names.js';
 import { sweep } from './sweep.js';
 import { damage } from '../log/records.js';
@@ -44,7 +44,7 @@ export function hasUnfinishedPurges(replica: Replica): boolean {
  */
 export async function finishPurges(replica: Replica): Promise<void> {
   if (!hasUnfinishedPurges(replica)) return;
-  await replica.transact(async () => {
+  const erasing = replica.transact(async () => {
     const { purges } = replica;
     await acceptOrdersFromLedger(replica);
     const [logs, ledger] = [purges.isDue('logs'), isLedgerDue(replica)];
@@ -59,6 +59,9 @@ export async function finishPurges(replica: Replica): Promise<void> {
     // A new file, because the old index keeps deleted texts in its free pages.
     await replica.renewInNewFile(() => eraseLogs(replica));
     await purges.noteDone('logs');
+  });
+  await erasing.catch((error: unknown) => {
+    throw hasCode(error, 'disk_full') ? noRoomForPurge(error) : error;
   });
 }
 

@@ -62,6 +62,7 @@ describe('the purge of a message', () => {
       const [ann] = await startPair(world);
       const id = await commit(ann, 'b.md', 'pw 1234');
       const undo = (await ann.ok('undo')).commit;
+      await ann.ok('sync');
       assert.deepEqual((await ann.ok('purge', '--message', undo, '--yes')).copies.messages, [id]);
     }));
 

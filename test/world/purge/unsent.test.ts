@@ -66,6 +66,27 @@ describe('a purge of an unsent commit', () => {
 });
 
 describe('wn purge --keep', () => {
+  it('refuses a file that still has its token, unless it is forced', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await start(world, false);
+      for (const path of ['conf/ci.yml', '.env']) ben.write(path, `token=${TOKEN}\n`);
+      await ben.ok('commit', '--force', 'conf/ci.yml', '.env', '-m', 'oops');
+      await ben.ok('sync');
+      for (const path of ['conf/ci.yml', 'conf', '.env']) {
+        const { exit, failure } = await ben.run('purge', path, '--keep', '--yes');
+        assert.deepEqual([exit, failure.code], [3, 'secret']);
+        assert.match(failure.message, /^(conf\/ci\.yml|\.env) looks like .*token/);
+      }
+      assert.deepEqual((await ben.ok('purge', '--status')).purges, []);
+      ben.write('.env', 'token=\n');
+      await ben.ok('purge', '.env', '--keep', '--yes');
+      await ben.ok('purge', 'conf/ci.yml', '--keep', '--force', '--yes');
+      assert.deepEqual(
+        [ann.read('.env'), ann.read('conf/ci.yml')],
+        ['token=\n', `token=${TOKEN}\n`],
+      );
+    }));
+
   it('commits a new secret only with --force and the file’s name', () =>
     inWorld(async (world) => {
       const { ann, ben } = await start(world, false);

@@ -73,6 +73,39 @@ describe('a copy with too little room', () => {
       await ann.ok(...purge);
     }));
 
+  for (const who of ['orders', 'receives']) {
+    it(`says that the content is still on disk if it ${who} a purge that runs out of room`, () =>
+      inWorld(async (world) => {
+        const ben = world.machine('ben');
+        const disk = ben.useSmallDisk(24 * MB);
+        const ann = await found(world.machine('ann'));
+        ann.write('key.txt', noise('key', 30_000).toString('hex'));
+        await ann.ok('commit', '-m', 'key');
+        await ann.ok('invite', '--act', 'write,strong,purge', '--via', ann.folder, '--out', '../t');
+        await ben.ok('join', '../t', '.');
+        if (who === 'receives') await ann.ok('purge', 'key.txt', '--yes');
+        rmSync(join(ben.folder, '.wn/spare.bin'), { force: true });
+        const line = who === 'orders' ? ['purge', 'key.txt', '--yes'] : ['sync'];
+        let said = '';
+        // At first, there is no room even for the order.
+        for (let freeBytes = 0; !said.includes('the purge is decided'); freeBytes += 10_000) {
+          disk.empty();
+          disk.fill(freeBytes);
+          const command = ben.start(...line);
+          assert.notEqual((await command.wait()).exit, 0);
+          said = command.output;
+          if (who === 'orders') assert.match(said, /the content is still on this disk/);
+        }
+        assert.match(said, /the content is still on this disk.*then run: wn sync/s);
+        assert.match(await ben.text('status'), /purge hasn’t finished.*still on this disk/);
+        assert.notDeepEqual((await ben.ok('purge', '--status')).left, []);
+        disk.empty();
+        await ben.ok('sync');
+        assert.doesNotMatch(await ben.text('status'), /purge/);
+        assert.equal(ben.has('key.txt'), false);
+      }));
+  }
+
   for (const rebooted of [false, true]) {
     it(`can be left after another program has filled its disk${rebooted ? ', and a reboot' : ''}`, () =>
       inWorld(async (world) => {
