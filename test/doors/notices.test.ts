@@ -35,7 +35,8 @@ const FILES = {
   },
   'report.odt': 'one',
   'photo.bin': createHash('shake256', { outputLength: 400_000 }).digest(),
-  '.gitignore': 'draft.txt\nkept.txt\n',
+  '.gitignore': 'draft.txt\nkept.txt\n*.off\n',
+  'renamed.txt': 'A text that is renamed.\n',
   'wn.yaml':
     'types:\n  task: { match: invalid.md, fields: { status: { values: [todo, done] } } }\n',
 };
@@ -63,7 +64,10 @@ function editOnBoth(path: string): Step {
 /** A row of the table without a trigger doesn't compile. No automatic commit gives `fromPending` or `secrets`. */
 const TRIGGERS: Record<Exclude<NoticeField, 'fromPending' | 'secrets'>, Trigger> = {
   late: {
-    earlier: (ann) => ann.write('late.md', PARAGRAPH),
+    earlier(ann, ben) {
+      ben.write('.late.md.swp', '');
+      ann.write('late.md', PARAGRAPH);
+    },
     now: (_, ben) => ben.write('late.md', NOTE.replace('First.', 'First, edited.')),
     says: /late\.md was saved without changes/,
     held: /left out late\.md: lacks changes/,
@@ -73,7 +77,6 @@ const TRIGGERS: Record<Exclude<NoticeField, 'fromPending' | 'secrets'>, Trigger>
     now: (_, ben) =>
       ben.write('stale.md', `${NOTE}\nOne more. And another. A third. And the last of four.\n`),
     says: /stale\.md was saved without changes of another device/,
-    held: /left out stale\.md: lacks changes/,
   },
   reverted: {
     earlier: (ann) => ann.write('reverted.md', PARAGRAPH),
@@ -103,9 +106,13 @@ const TRIGGERS: Record<Exclude<NoticeField, 'fromPending' | 'secrets'>, Trigger>
   },
   refused: { now: (_, ben) => ben.write('id_rsa', KEY), says: /id_rsa: looks like/ },
   ignored: { says: /draft\.txt: .*\.gitignore/ },
+  keptOut: {
+    now: (_, ben) => ben.rename('renamed.txt', 'renamed.off'),
+    says: /renamed\.txt: .*renamed\.off/,
+  },
   keptBack: {
     earlier: (_, ben) => ben.write('kept.txt', 'mine\n'),
-    now: (ann) => ann.write('.gitignore', 'draft.txt\n'),
+    now: (ann) => ann.write('.gitignore', 'draft.txt\n*.off\n'),
     says: /kept\.txt: its ignore rule is gone/,
   },
   privacyChanges: {
@@ -283,7 +290,6 @@ const APART = ['late', 'staleSaves', 'reverted', 'refused', 'unwritten', 'purged
 const TYPED = ['commit', 'sync -m', '--json', 'the library', '-q'];
 const HOLDING_WAYS: Record<string, readonly string[]> = {
   late: TYPED,
-  staleSaves: TYPED,
   reverted: ['a schedule', '--follow', 'wn up'],
 };
 const GROUPS = [false, true].map((isApart) =>

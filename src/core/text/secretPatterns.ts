@@ -22,7 +22,7 @@ export const PASSWORD_FILE = 'a file of passwords';
 /** No form needs to see more characters. */
 export const SECRET_CHARS_MAX = 16 * 1024;
 
-const MASK = '[masked]';
+export const MASK = '[masked]';
 
 /** Also escaped, as in a string of code or JSON. */
 const LINE_BREAK = /(?:\s|\\{1,2}[rn]){1,80}/.source;

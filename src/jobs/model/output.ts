@@ -3,7 +3,7 @@
  * them says how many characters are missing.
  */
 import { JOB_OUTPUT_HEAD_MAX, JOB_OUTPUT_TAIL_MAX } from './limits.js';
-import { SECRET_CHARS_MAX, secretsInText } from '../../core/text/secretPatterns.js';
+import { MASK, SECRET_CHARS_MAX, secretsInText } from '../../core/text/secretPatterns.js';
 
 export class BoundedOutput {
   private readonly masker: OutputMasker;
@@ -74,7 +74,6 @@ class BoundedText {
 /** Characters of which a token may consist, if more of them follow. */
 const UNFINISHED_WORD = /[\w+/=.~-]{0,2000}$/;
 
-export const MASK = '[masked]';
 /** A shorter value would be found in ordinary output. */
 export const SECRET_VALUE_CHARS_MIN = 8;
 

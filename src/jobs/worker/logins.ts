@@ -5,13 +5,10 @@ import { withoutLoginVariables } from '../../app/schedule/variables.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Environment } from '../../core/ports.js';
 import { SECRET_VALUE_CHARS_MIN } from '../model/output.js';
+import { nameMarksSecret } from '../../core/text/secretValues.js';
 
-/** Long words may end a longer one, as in PGPASSWORD. Short ones must stand alone, unlike in BYPASS. */
-const SECRET_NAME =
-  /(?:SECRET|TOKEN|PASS(?:WORD|WD|PHRASE)|CREDENTIAL|(?:API|ACCESS|PRIVATE|SECRET)KEY|SSHPASS|(?<![A-Z])(?:KEY|PASS|PWD?|PAT|AUTH|AUTHORIZATION|DSN|WEBHOOK))S?(?![A-Z])/i;
-/** These only describe a secret, as SECRET_NAME does. */
-const NAME_OF_A_SETTING =
-  /_(?:NAME|TYPE|METHOD|MODE|PROVIDER|HOST|DOMAIN|USER|USERNAME|FILE|PATH|DIR)$|^GIT_CONFIG_KEY_/i;
+/** A mask costs less than an alarm, so these count, too. */
+const LOGIN_NAME = /(?:^|_)(?:PAT|AUTH|AUTHORIZATION|DSN|WEBHOOK(?:_URL)?)$/i;
 
 const NUMBER_OR_SWITCH = /^(?:[+-]?\d+(?:\.\d+)?|disabled|inactive|optional|required)$/i;
 /** A leading slash isn't enough, because one in 64 keys of AWS begins with one. */
@@ -33,8 +30,8 @@ export function secretValuesOf({ env, cwd }: Pick<Context, 'env' | 'cwd'>): read
 }
 
 function marksSecret(name: string): boolean {
-  const words = name.replace(/(?<=[a-z])(?=[A-Z])/g, '_');
-  return SECRET_NAME.test(words) && !NAME_OF_A_SETTING.test(words);
+  // Git numbers the names of its settings in such variables.
+  return LOGIN_NAME.test(name) || (nameMarksSecret(name) && !name.startsWith('GIT_CONFIG_KEY_'));
 }
 
 /** wn needs these for its logins, but so does any program that uses a home folder or the network. */

@@ -12,7 +12,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import { isWasmPath, moduleArguments } from '../engine/engine.js';
 import { childJobName, isFinished, type JobStateSpec } from '../model/job.js';
-import { MASK } from '../model/output.js';
+import { MASK } from '../../core/text/secretPatterns.js';
 import type { StepRequest, BegunStep } from '../model/record.js';
 import { parseDate, withUtcZone } from '../../tree/fields/dates.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';

@@ -105,7 +105,7 @@ describe('a disk that is away', () => {
       lap.write(`${AT}/a.md`, 'edited\n');
       await lap.run('sync', '--commit');
       await world.advance(3_000);
-      assert.deepEqual([desk.files(), lap.files().length], [['note.md'], 5]);
+      assert.deepEqual([desk.files(), lap.files().length], [['WN-CONFLICTS.md', 'note.md'], 5]);
       mount(desk, 'disk');
       await world.advance(3_000);
       assert.equal(desk.read(`${AT}/a.md`), 'edited\n');

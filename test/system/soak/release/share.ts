@@ -4,7 +4,7 @@
  * step, both must show the same files.
  */
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorProcess, eventually } from '../../../support/anchor.js';
 import { Device, discard, scratch } from '../../../support/device.js';
@@ -50,7 +50,6 @@ async function share(setup: (typeof SETUPS)[number], { launcher }: BuiltRelease)
     await desk.json(['commit', '-m', 'import']);
     for (const [at, program] of setup.anchors.entries()) {
       const root = join(top, `anchor-${at}`);
-      if (setup.founder === 'old') await listAsOwner(root, desk);
       const anchor = await AnchorProcess.start(root, { launcher: launchers[program] });
       anchors.push(anchor);
       await desk.json(['anchors', 'add', anchor.address, '--timeout', '30s']);
@@ -70,13 +69,6 @@ async function share(setup: (typeof SETUPS)[number], { launcher }: BuiltRelease)
     for (const anchor of anchors) await anchor.stop('SIGKILL');
     discard(top);
   }
-}
-
-/** The upgrade step for a device with 0.9, which can't read the secret in a new anchor's address. */
-async function listAsOwner(root: string, device: Device): Promise<void> {
-  const { result } = await device.json(['id']);
-  mkdirSync(root, { mode: 0o700 });
-  writeFileSync(join(root, 'anchor.json'), JSON.stringify({ owners: [result?.['device']] }));
 }
 
 async function takeTurns(old: Device, fresh: Device): Promise<void> {
