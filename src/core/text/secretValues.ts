@@ -1,7 +1,7 @@
 /** Judges a setting such as `NAME=VALUE`. The lists are closed, because any other word may be a passphrase. */
 
 const SECRET_WORD =
-  /(?:passw(?:or)?d|passphrase|secret|token|key|credential|(?<!by|com)pass)s?_|_(?:pw|pin|psk|salt)_|[^_]_pwd_/;
+  /(?:passw(?:or)?d|passphrase|secret|token|credential|(?<!mon|hot)key|(?<!by|com|ask)pass)s?_|_(?:pw|pin|psk|salt)_|[^_]_pwd_/;
 
 /** Such a last word makes the setting a fact about a secret, as in `TOKEN_TTL`. */
 const ABOUT_A_SECRET =

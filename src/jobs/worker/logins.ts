@@ -8,7 +8,7 @@ import { SECRET_VALUE_CHARS_MIN } from '../model/output.js';
 import { nameMarksSecret } from '../../core/text/secretValues.js';
 
 /** A mask costs less than an alarm, so these count, too. */
-const LOGIN_NAME = /(?:^|_)(?:PAT|AUTH|AUTHORIZATION|DSN|WEBHOOK(?:_URL)?)$/i;
+const LOGIN_NAME = /(?:^|_)(?:ACCESS_KEY_ID|PAT|AUTH|AUTHORIZATION|DSN|WEBHOOK(?:_URL)?)$/i;
 
 const NUMBER_OR_SWITCH = /^(?:[+-]?\d+(?:\.\d+)?|disabled|inactive|optional|required)$/i;
 /** A leading slash isn't enough, because one in 64 keys of AWS begins with one. */
