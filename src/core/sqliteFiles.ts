@@ -82,10 +82,10 @@ const [INNER_INDEX, LEAF_INDEX, LEAF_TABLE] = [2, 10, 13];
 const LONG_TEXT_BYTES = 16;
 
 /** Sorted, and within the page, whatever its bytes are. */
-function edgesOfLongTexts(page: Buffer): Uint16Array {
+function edgesOfLongTexts(page: Buffer): Uint32Array {
   const [kind] = page;
   const edges: number[] = [];
-  if (kind !== INNER_INDEX && kind !== LEAF_INDEX && kind !== LEAF_TABLE) return new Uint16Array();
+  if (kind !== INNER_INDEX && kind !== LEAF_INDEX && kind !== LEAF_TABLE) return new Uint32Array();
   let at = 0;
   const readNumber = (): number => {
     let value = 0;
@@ -101,7 +101,7 @@ function edgesOfLongTexts(page: Buffer): Uint16Array {
     at = page.readUInt16BE(pointer) + (kind === INNER_INDEX ? 4 : 0);
     const rowBytes = bytesInPage(readNumber(), page.length, kind === LEAF_TABLE);
     if (kind === LEAF_TABLE) readNumber();
-    const rowEnd = Math.min(at + rowBytes, page.length - 1);
+    const rowEnd = Math.min(at + rowBytes, page.length);
     const typesEnd = at + readNumber();
     for (let value = typesEnd; at < typesEnd && value < rowEnd && unread-- > 0;) {
       const type = readNumber();
@@ -110,7 +110,7 @@ function edgesOfLongTexts(page: Buffer): Uint16Array {
       value += length;
     }
   }
-  return Uint16Array.from(edges).sort();
+  return Uint32Array.from(edges).sort();
 }
 
 /** The rest of a long row is in other pages. */

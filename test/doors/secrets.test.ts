@@ -399,8 +399,10 @@ describe('the check for secrets', () => {
       await ann.ok('commit', '.env', '.netrc', '.env.test', '--force');
       await ann.ok('sync');
       await ben.ok('sync');
-      ben.write('.env', `${files['.env']}LOG=debug\n`);
+      ben.write('.env', `${files['.env']}DEBUG=true\n`);
       await ben.ok('commit');
+      ben.write('.env', `${files['.env']}MAILGUN=7Hq2xV9s\n`);
+      assert.deepEqual(leftOut(await ben.run('commit')), ['.env']);
       ben.write('.env', 'DB_PASSWORD=tulip-42\n');
       ben.write('.netrc', 'machine a password tulip-42\n');
       ben.write('.env.test', 'PORT=80\nUNLOCK=tulip\n');

@@ -266,7 +266,7 @@ describe('the search for secrets in a whole file', () => {
     const text = `${STRIPE} ${'x '.repeat(100_000)}${AWS}`;
     assert.deepEqual(found(text), ['a Stripe key', 'an AWS access key']);
     assert.deepEqual(
-      secretsOf('.env', AWS).map(({ kind }) => kind),
+      secretsOf('.env', `# ${AWS}`).map(({ kind }) => kind),
       ['an environment file with secrets', 'an AWS access key'],
     );
   });
@@ -291,6 +291,9 @@ describe('the search for secrets in a whole file', () => {
         const value = row % 500 === 499 ? keys[Math.floor(row / 500)] : 'ASIAPACIFICDISTRIBUTION';
         insert.run(`user${row}`, value, 'More'.repeat(row % 100 === 0 ? 20_000 : 5));
       }
+      // A table's first row ends with its page.
+      keys.push(`${AWS.slice(0, -1)}L`);
+      database.exec(`CREATE TABLE b (name, value); INSERT INTO b VALUES ('aws', '${keys.at(-1)}')`);
       database.exec('COMMIT; VACUUM');
       const texts = secretsOf('a.db', readFileSync(path)).map(({ text }) => text);
       assert.deepEqual(texts.sort(), keys);

@@ -165,6 +165,8 @@ export async function reverseChoice(
     const { made, failure } = await own.dir.writeAll([{ path, content: () => [bytes], over }]);
     if (made[0] == null || typeof made[0] === 'string') throw failure ?? outdatedQuestionError();
     await removeStaleSaveNotes(storage, isMeant);
+    // `wn up` may commit the file first.
+    await forgetReplacedVersions(storage, new Set([entry.node]));
     return entry;
   });
   const message =

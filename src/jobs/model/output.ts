@@ -145,14 +145,14 @@ export function maskValues(text: string, values: readonly string[]): string {
 }
 
 /**
- * Each value as programs print it: as it is, in a string of JSON, or line by line. Each of these may be
+ * Each value as programs print it: as it is, in a string of JSON or of a shell, or line by line. Each of these may be
  * in UTF-16, as from PowerShell, which is decoded as UTF-8 like all output.
  */
 function spellingsOf(values: readonly string[]): readonly string[] {
   const texts = values.flatMap((value) => {
     const lines = value.split('\n').map((line) => line.trim());
     const long = lines.filter(({ length }) => length >= SECRET_VALUE_CHARS_MIN);
-    return [value, JSON.stringify(value).slice(1, -1), ...long];
+    return [value, JSON.stringify(value).slice(1, -1), value.replaceAll("'", "'\\''"), ...long];
   });
   const bytes = texts.flatMap((text) => [
     Buffer.from(text),

@@ -7,7 +7,7 @@ import type { FileStat, WorkDir } from '../../core/ports.js';
 import { PASSWORD_FILE, SECRET_CHARS_MAX, secretsInText } from '../../core/text/secretPatterns.js';
 import { baseName } from '../paths/names.js';
 import { CLASSIFY_HEAD_BYTES, isProse } from '../text/content.js';
-import { ENVIRONMENT_FILE, lineSearchFor, type PasswordLine } from './passwordLines.js';
+import { ENVIRONMENT_FILE, lineSearchFor } from './passwordLines.js';
 import { layoutOf, windowsOf, type Layout, type SearchedBytes } from './searchedText.js';
 
 const KEY_STORE = 'a key store';
@@ -102,16 +102,12 @@ export function secretsIn(
       if (byName.has(KEY_STORE) && !isPasswordDatabase(name))
         found.set(head, { kind: KEY_STORE, text: head });
     }
-    const places: readonly PasswordLine[] = [
-      ...secretsInText(text),
-      ...(searchLines?.(text) ?? []),
-    ];
-    for (const { kind, start, end, isDoubt } of places) {
+    const places = [...secretsInText(text), ...(searchLines?.(text) ?? [])];
+    for (const { kind, start, end } of places) {
       if (start < from || start >= to || (isArticle && kind === PASSWORD_FILE)) continue;
       // A copy, because a slice would keep the whole window in memory.
       const secret = Buffer.from(text.slice(start, end), 'latin1').toString('latin1');
-      if (isDoubt === true) byName.add(kind);
-      else if (!found.has(secret)) found.set(secret, { kind, text: secret });
+      if (!found.has(secret)) found.set(secret, { kind, text: secret });
     }
   }
   return [...Array.from(byName, (kind) => ({ kind })), ...found.values()];

@@ -4,12 +4,7 @@ import { couldBeSecret, nameMarksSecret } from '../../core/text/secretValues.js'
 
 export const ENVIRONMENT_FILE = 'an environment file with secrets';
 
-export interface PasswordLine extends SecretInText {
-  /** True if the line may be harmless. It keeps the file out, until somebody has let that file in. */
-  readonly isDoubt?: boolean;
-}
-
-export type LineSearch = (text: string) => readonly PasswordLine[];
+export type LineSearch = (text: string) => readonly SecretInText[];
 
 const SAMPLE_NAME = /\b(?:example|sample|template|dist|tmpl|tpl|j2|jinja2?|erb)\b(?!.*\.local$)/i;
 const LOGINS_NAME = /^(?:[._]netrc|\.pgpass|\.git-credentials|sasl_passwd)$/i;
@@ -33,7 +28,7 @@ function lineAt({ 0: line, index: start }: RegExpExecArray, kind: string): Secre
   return { kind, start, end: start + line.length };
 }
 
-function linesOfLogins(text: string): readonly PasswordLine[] {
+function linesOfLogins(text: string): readonly SecretInText[] {
   return Array.from(text.matchAll(/^[ \t]*[^\s#].*/gm), (line) => lineAt(line, PASSWORD_FILE));
 }
 
@@ -46,7 +41,7 @@ const PASSWORD_CHARS_MIN = 4;
 /** The judgement of a value takes quadratic time. */
 const JUDGED_CHARS_MAX = 1_000;
 
-function linesOfEnvironment(text: string, doubtsWords: boolean): readonly PasswordLine[] {
+function linesOfEnvironment(text: string, doubtsWords: boolean): readonly SecretInText[] {
   return [...text.matchAll(/^.*\S/gm)].flatMap((match) => {
     const [, name = '', ...forms] = ASSIGNMENT.exec(match[0].slice(0, JUDGED_CHARS_MAX)) ?? [];
     const value = forms.join('').trim();
@@ -55,7 +50,7 @@ function linesOfEnvironment(text: string, doubtsWords: boolean): readonly Passwo
     if (isMarked && isLiteral && value.length >= PASSWORD_CHARS_MIN) return line;
     if (couldBeSecret(PASSWORD_IN_URL.exec(value)?.[1] ?? '')) return line;
     const isHarmless = name !== '' && (!isLiteral || (!isMarked && NUMBER.test(value)));
-    return doubtsWords && !isHarmless && !/^\s*#/.test(match[0]) ? { ...line, isDoubt: true } : [];
+    return doubtsWords && !isHarmless && !/^\s*#/.test(match[0]) ? line : [];
   });
 }
 
@@ -67,7 +62,7 @@ const PASSWORD_LINE =
 const KEYWORD =
   /^(?:files|compat|required|optional|read|write|string|latest|(?:workspace|catalog|npm):.*|[\^<>=v]{0,2}\d+(?:\.[\dx*]+){1,2}(?:-[\w.]+)?|\^\d+)$/i;
 
-function linesOfSettings(text: string): readonly PasswordLine[] {
+function linesOfSettings(text: string): readonly SecretInText[] {
   return [...text.matchAll(PASSWORD_LINE)].flatMap((match) => {
     const value = match[1] ?? match[2]!;
     if (KEYWORD.test(value) || !couldBeSecret(value)) return [];
