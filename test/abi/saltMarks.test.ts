@@ -11,6 +11,7 @@ describe('the marks in salts', () => {
       ...{ change: '01', file: '02', settled: '03', entry: '04', move: '05' },
       ...{ dropped: '06', answered: '07', printed: '3e' },
       ...{ server: '7365727665', gitDate: '67697464', outputs: '6f757470', release: '72656c73' },
+      ...{ forTag: '74616776', afterTag: '74616762' },
       checked: '636865636b6564',
       checkedErased: '636865636b656466696c6573',
       checkedKept: '636865636b65646b65657073',

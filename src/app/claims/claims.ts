@@ -102,6 +102,16 @@ export async function claimPath(
   return withEarlierWork(group, claimed, options);
 }
 
+/** Like `claimPath`, wherever the file is by now. */
+export async function claimNode(
+  group: ConsensusClient,
+  node: NodeId,
+  options: ClaimOptions,
+): Promise<ClaimResult> {
+  const path = lastKnownPath(group.repository.replica.view, node);
+  return withEarlierWork(group, await claim(group, [node], path, options), options);
+}
+
 /** Shows the earlier holders' work in the files. If that fails, releases the new claim and throws. */
 export function withEarlierWork(
   group: ConsensusClient,

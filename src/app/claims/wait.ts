@@ -12,11 +12,19 @@ import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
-import { claimNext, claimPath, renewClaim, type ClaimOptions, type ClaimResult } from './claims.js';
+import {
+  claimNext,
+  claimPath,
+  renewClaim,
+  type ClaimOptions,
+  type ClaimResult,
+  claimNode,
+} from './claims.js';
 import { isLastingRefusal } from '../remotes/decidingStorage.js';
 import { isTaskDone } from '../results/findFiles.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
+import type { NodeId } from '../../core/model/ids.js';
 
 /**
  * The longest sleep. A waiter doesn't hear of new tasks, which are ordinary commits, nor of anything
@@ -39,16 +47,19 @@ const TYPING_SHARE_MAX = 0.25;
  */
 export function claimTask(
   group: ConsensusClient,
-  task: { readonly path: string } | { readonly query: readonly string[] },
+  task:
+    | { readonly path: string }
+    | { readonly node: NodeId }
+    | { readonly query: readonly string[] },
   options: ClaimOptions & { readonly waitMs: number },
 ): Promise<{ readonly claimed: ClaimResult; readonly sinceMs: number }> {
   const warned = new Set<string>();
   const warn = async (text: UserText): Promise<void> => {
     if (warned.size < warned.add(printText(text)).size) await options.warn?.(text);
   };
-  const node = 'path' in task ? nodeAt(group.repository.replica, task.path) : null;
   const { context } = group;
   const { replica } = group.repository;
+  const node = 'query' in task ? null : 'node' in task ? task.node : nodeAt(replica, task.path);
   const watch: ClaimWatch = {
     holder: node === null ? null : () => claimOn(replica, node)?.entry,
     get isPolled() {
@@ -67,7 +78,9 @@ export function claimTask(
     const terms = { ...options, resendMs, warn };
     let claimed = await ('path' in task
       ? claimPath(group, task.path, terms)
-      : claimNext(group, task.query, terms));
+      : 'node' in task
+        ? claimNode(group, task.node, terms)
+        : claimNext(group, task.query, terms));
     // The lease counts from before the request, so the user's typing at a login may have used it up.
     if ((context.terminal?.questionMs ?? 0) - askedBeforeMs > options.leaseMs * TYPING_SHARE_MAX) {
       sinceMs = context.clock.monotonicMs();

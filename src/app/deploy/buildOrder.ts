@@ -12,7 +12,11 @@ import { labelOfRelease } from './releases.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { openState } from '../../tree/text/taggedFiles.js';
 
-const NUMBERS = /^v?\d+(?:\.\d+)*$/;
+/** Such as 42, v1.10.0 or 1.10.0-rc.1. `git describe` adds other words, which say nothing of the order. */
+const VERSION = /^v?(\d+(?:\.\d+)*)(?:-(alpha|beta|rc)(?:[.-]?(\d+(?:\.\d+)*))?)?(?:\+[\w.-]+)?$/i;
+const STAGES = ['alpha', 'beta', 'rc', ''];
+
+const isDotted = (name: string): boolean => VERSION.exec(name)?.[1]!.includes('.') === true;
 
 /** Projects may share a counter, so only the builds of one folder have an order. */
 export async function refuseOvertaken(
@@ -20,26 +24,45 @@ export async function refuseOvertaken(
   name: string,
   folder: string,
 ): Promise<void> {
-  const { production } = deployment.releases;
-  const newest = deployment.releases.lastGoodIn(folder)?.build ?? null;
-  if (newest === null || newest === name) return;
-  if (![name, newest].every((each) => NUMBERS.test(each))) {
+  const { releases } = deployment;
+  const { production } = releases;
+  const last = releases.lastGoodIn(folder)?.build ?? null;
+  if (last === null || last === name) return;
+  // A build with another kind of name must not open the way to a lower version.
+  const dotted = isDotted(name) && releases.goodIn(folder).find(({ build }) => isDotted(build!));
+  const newest = dotted ? dotted.build! : last;
+  if (![name, newest].every((each) => VERSION.test(each))) {
     return deployment.report(
       `${production} has build ${newest}; wn compares only numbers, so it hasn’t checked that ${name} is newer`,
     );
   }
   if (!isHigher(newest, name)) return;
-  throw new WnError('conflict', `${production} has build ${newest}, which is newer than ${name}`, {
+  const has = newest === last ? 'has' : 'has had';
+  const message = `${production} ${has} build ${newest}, which is newer than ${name}`;
+  throw new WnError('conflict', message, {
     safe: `build ${name} wasn’t released`,
     hint: 'to release these files anyway, give them a higher number',
     details: { reason: 'overtaken' },
   });
 }
 
+/** As in SemVer, except that `rc10` comes after `rc9`. */
 function isHigher(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((name) => name.replace('v', '').split('.').map(BigInt));
-  const at = a!.findIndex((number, place) => number !== (b![place] ?? 0n));
-  return at >= 0 && a![at]! > (b![at] ?? 0n);
+  const [a, b] = [one, other].map((name) => {
+    const [, numbers, stage = '', count = '-1'] = VERSION.exec(name)!;
+    return [numbers!, `${STAGES.indexOf(stage.toLowerCase())}.${count}`];
+  });
+  return (compareNumbers(a![0]!, b![0]!) || compareNumbers(a![1]!, b![1]!)) > 0;
+}
+
+/** A missing number counts as 0. */
+function compareNumbers(one: string, other: string): number {
+  const [a, b] = [one, other].map((text) => text.split('.').map(BigInt));
+  for (let at = 0; at < Math.max(a!.length, b!.length); at++) {
+    const difference = (a![at] ?? 0n) - (b![at] ?? 0n);
+    if (difference !== 0n) return Number(difference);
+  }
+  return 0;
 }
 
 /** For a build that has passed before. `taken` is what it would change in production. */

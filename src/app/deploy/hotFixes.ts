@@ -6,7 +6,8 @@ import { firstFew } from '../../core/text/firstFew.js';
 import { differingPaths, type ExactFiles } from '../../tree/commit/exactFiles.js';
 import { foldersOfRelease, NO_FOLDER } from '../../tree/follow/moveRecord.js';
 import { PATHS_NAMED_MAX, type Deployment } from './deployment.js';
-import type { ReleaseInForce, Releases } from './releases.js';
+import type { ReleaseInForce, Releases, GoodRelease } from './releases.js';
+import { ownFilesOf } from './nestedFolders.js';
 
 /**
  * Throws `conflict` if the build has a file as it was before a hot fix. Warns of any other version,
@@ -16,20 +17,29 @@ export async function refuseLostHotFix(
   deployment: Deployment,
   name: string,
   folder: string,
-  built: ExactFiles,
+  files: ExactFiles,
+  keeps: readonly string[] | undefined,
 ): Promise<void> {
+  const built = ownFilesOf(files, keeps);
+  const filesOf = ({ move }: GoodRelease): ExactFiles =>
+    ownFilesOf(deployment.filesOf(move.state, folder), keeps);
   for (const stage of deployment.releases.productions()) {
     const fixes = hotFixesIn(stage, folder, deployment.releases.production);
     if (fixes.length === 0) continue;
-    const present = deployment.filesOf(stage.lastGood()!.move.state, folder);
-    const replaced = new Set(differingPaths(present, built));
-    for (const { build, move, previous, record } of fixes) {
-      const before = deployment.filesOf(previous!.move.state, folder);
-      const fixed = differingPaths(before, deployment.filesOf(move.state, folder));
-      const paths = fixed.filter((path) => replaced.has(path));
+    const replaced = new Set(differingPaths(filesOf(stage.lastGood()!), built));
+    for (const fix of fixes) {
+      const { build, previous, record } = fix;
+      const [before, after] = [filesOf(previous!), filesOf(fix)];
+      const paths = differingPaths(before, after).filter((path) => replaced.has(path));
       const newer = new Set(differingPaths(before, built));
+      // A new version of the page that the fix has changed may name the added script by another hash.
+      const hasNewVersion = paths.some(
+        (path) => newer.has(path) && [before, after, built].every((each) => each.has(path)),
+      );
+      const isLost = (path: string): boolean =>
+        !newer.has(path) && (before.has(path) || !hasNewVersion);
       // With `--with .`, nobody has chosen these files.
-      const lost = record!.with?.includes('') ? [] : paths.filter((path) => !newer.has(path));
+      const lost = record!.with?.includes('') ? [] : paths.filter(isLost);
       if (lost.length > 0) throw lostFixError(name, build!, stage.production, lost);
       if (paths.length > 0)
         await deployment.warn(

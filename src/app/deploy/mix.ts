@@ -1,13 +1,36 @@
 /** Makes the state of a release: an earlier state, with some paths from another one. */
 import { WnError } from '../../core/errors.js';
 import { firstFew } from '../../core/text/firstFew.js';
-import { keyOfPath, type StateAtMoment } from '../../repo/past/api.js';
+import { keyOfPath, type StateAtMoment, isAtOrIn } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { partKeysOf, withPathsOf, type StoredMoment, type TagState } from '../../repo/tags/api.js';
 import { changedPaths, type PathChange } from '../../tree/history/changedPaths.js';
-import { matchesPathFilter, overlapsPathFilter } from '../../tree/paths/names.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import { hashOfFiles, openState } from '../../tree/text/taggedFiles.js';
 import { isNewLockFile } from '../history/unreleased.js';
+import { keysOfRelease, type ReleasedPaths } from '../../tree/follow/moveRecord.js';
+
+/** The paths that come from another state, by their keys. The longest key at or above a path decides. */
+export interface ReleaseScope {
+  readonly keys: readonly string[];
+  /** The paths below those that stay. One that is in both lists doesn't stay. */
+  readonly keeps: readonly string[];
+}
+
+export function scopeOf(release: ReleasedPaths): ReleaseScope {
+  const keys = keysOfRelease(release);
+  return { keys, keeps: keys.includes('') ? [] : (release.keeps ?? []).map(keyOfPath) };
+}
+
+export function joinScopes(scopes: readonly ReleaseScope[]): ReleaseScope {
+  return { keys: scopes.flatMap(({ keys }) => keys), keeps: scopes.flatMap(({ keeps }) => keeps) };
+}
+
+export function isInScope(key: string, { keys, keeps }: ReleaseScope): boolean {
+  const depthIn = (tops: readonly string[]): number =>
+    tops.reduce((most, top) => (isAtOrIn(key, top) ? Math.max(most, top.length) : most), -1);
+  return depthIn(keys) >= Math.max(0, depthIn(keeps));
+}
 
 export interface MixedState {
   readonly stored: StoredMoment;
@@ -33,24 +56,26 @@ export function withId(replica: Replica, stored: StoredMoment): TagState {
   return { ...stored, id: hashOfFiles(openState(replica, stored)) };
 }
 
-/** `base`, with the paths of `keys` as `source` has them. Throws `conflict` for a move into those. */
+/** `base`, with the paths of `scope` as `source` has them. Throws `conflict` for a move into those. */
 export function mixStates(
   replica: Replica,
   base: StoredMoment,
   source: StoredMoment,
-  keys: readonly string[],
+  scope: ReleaseScope,
 ): MixedState {
+  const { keys, keeps } = scope;
   const from = openState(replica, base);
   const changes = changedPaths(from, openState(replica, source));
-  if (keys.includes('')) return { stored: source, taken: changes, leftOut: [] };
-  const cuts = [...new Set([...partKeysOf(base), ...partKeysOf(source), ...keys])].sort();
+  if (keys.includes('') && keeps.length === 0)
+    return { stored: source, taken: changes, leftOut: [] };
+  const cuts = [...new Set([...partKeysOf(base), ...partKeysOf(source), ...keys, ...keeps])].sort();
   const [taken, leftOut] = [[] as PathChange[], [] as PathChange[]];
   const differing = new Set<string>();
   for (const change of changes) {
     const key = keyOfPath(change.path);
     const isNewFolder = change.after?.type === 'folder' && change.before?.type !== 'folder';
-    if (matchesPathFilter(key, keys) || (isNewFolder && overlapsPathFilter(key, keys))) {
-      refuseMoveInto(from, change, keys);
+    if (isInScope(key, scope) || (isNewFolder && keys.some((each) => isAtOrIn(each, key)))) {
+      refuseMoveInto(from, change, scope);
       taken.push(change);
     } else if (!isNewLockFile(change)) {
       leftOut.push(change);
@@ -59,7 +84,7 @@ export function mixStates(
   }
   // A piece that is equal in both comes from `source`, too, so that old parts merge and go.
   const isTaken = (cut: string): boolean => !differing.has(cut);
-  const stored = withPathsOf(base, source, keys, isTaken, replica.purges.all.length);
+  const stored = withPathsOf(base, source, cuts, isTaken, replica.purges.all.length);
   return { stored, taken, leftOut };
 }
 
@@ -67,11 +92,11 @@ export function mixStates(
 function refuseMoveInto(
   from: StateAtMoment,
   { path, after }: PathChange,
-  keys: readonly string[],
+  scope: ReleaseScope,
 ): void {
   for (const node of after?.united ?? []) {
     const old = from.view.pathOf(node);
-    if (old === null || matchesPathFilter(keyOfPath(old), keys)) continue;
+    if (old === null || isInScope(keyOfPath(old), scope)) continue;
     throw new UnnamedPathsError(
       `somebody has moved ${old} to ${path}`,
       [old],

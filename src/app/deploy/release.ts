@@ -3,25 +3,42 @@ import { hasCode, orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { shortStateId } from '../../core/text/tagName.js';
-import type { TagState } from '../../repo/tags/api.js';
+import type { TagState, StoredMoment } from '../../repo/tags/api.js';
 import { changedPaths, changesFile } from '../../tree/history/changedPaths.js';
-import { matchesPathFilter } from '../../tree/paths/names.js';
+import { matchesPathFilter, overlapsPathFilter } from '../../tree/paths/names.js';
 import { openState } from '../../tree/text/taggedFiles.js';
 import { capForTags } from '../history/moveTag.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { GuardedCommand } from '../workspace/guardedCommand.js';
 import type { Repository } from '../workspace/repository.js';
-import { planRelease, requireCommitted, type ReleaseOrder, type ReleasePlan } from './content.js';
+import {
+  planRelease,
+  requireCommitted,
+  type ReleaseOrder,
+  type ReleasePlan,
+  keptFolders,
+  pathsOf,
+} from './content.js';
 import {
   Deployment,
   PATHS_NAMED_MAX,
   type DeployOptions,
   type DeployResult,
 } from './deployment.js';
-import { finishTagOf, foldersOfRelease, LOCK_FILE } from '../../tree/follow/moveRecord.js';
-import type { GoodRelease } from './releases.js';
+import {
+  finishTagOf,
+  foldersOfRelease,
+  LOCK_FILE,
+  builtField,
+  type ReleaseRecord,
+} from '../../tree/follow/moveRecord.js';
+import { Releases, buildText } from './releases.js';
 import { requireServers } from './servers.js';
+import { stateOfStage } from './stages.js';
+import { withPreviousAssets } from './keptAssets.js';
+import { withId } from './mix.js';
+import { namesInProse } from '../results/inWords.js';
 
 /** If it throws after the first change, the error has a result, and says what each tag names. */
 export async function releaseBuild(
@@ -31,7 +48,11 @@ export async function releaseBuild(
   options: DeployOptions,
 ): Promise<DeployResult> {
   capForTags(repository.replica, true);
-  await requireCommitted(repository, order);
+  await requireCommitted(
+    repository,
+    pathsOf(order),
+    keptFolders(repository.replica, new Releases(repository.replica, options.tags.at(-1)!), order),
+  );
   // Otherwise a locked key would pass for servers that can't be asked.
   await repository.signer();
   if (options.waitMs > 0) await requireServers(context, repository, options);
@@ -42,7 +63,7 @@ export async function releaseBuild(
     try {
       await ship(deployment, order, plan);
     } catch (error) {
-      throw await takeBack(deployment, order, rethrowIfBug(error));
+      throw await takeBack(deployment, order, plan.record, rethrowIfBug(error));
     }
     return deployment.result(order.name);
   });
@@ -54,7 +75,11 @@ async function takeLeftoversBack(deployment: Deployment, replaced?: string): Pro
   const leftovers = deployment.leftovers();
   if (good === null) return;
   for (const [tag, { record }] of leftovers)
-    await deployment.returnTag(tag, good, `build ${record.build} has never finished`);
+    await deployment.returnTag(
+      tag,
+      deployment.goodOf(tag)!,
+      `build ${record.build} has never finished`,
+    );
   for (const left of leftovers.values())
     for (const shipped of deployment.shippedFolders(left))
       await deployment.returnFolder(shipped, good);
@@ -69,7 +94,7 @@ async function ship(deployment: Deployment, order: ReleaseOrder, plan: ReleasePl
   const { name, startTest } = order;
   const { turn, releases, run, options } = deployment;
   const { tags } = options;
-  const state = await plan.makeState();
+  const stored = await plan.makeState();
   const before = releases.lastGoodExcept({ name, folder: null })?.move.state.id;
   const record = { run, tags, build: name };
   const release = {
@@ -78,10 +103,11 @@ async function ship(deployment: Deployment, order: ReleaseOrder, plan: ReleasePl
     ...plan.record,
     before: before ? showId(before) : null,
   } as const;
-  for (const tag of tags) {
+  const moves = [];
+  for (const tag of tags) moves.push(await moveOfTag(deployment, tag, stored, release, order));
+  for (const { tag, state, record: ofMove } of moves) {
     turn.requireGoingOn();
-    await nameChangesOfStage(deployment, tag, state, [...foldersOfRelease(release), ...order.with]);
-    await deployment.move(tag, state, `build ${name}`, release);
+    await deployment.move(tag, state, `build ${name}`, ofMove);
     await deployment.report(`moved ${tag} to build ${name} (${shortStateId(showId(state.id))})`);
     const failure = await deployment.waitFor(tag, true);
     if (failure !== null) throw failure;
@@ -95,17 +121,42 @@ async function ship(deployment: Deployment, order: ReleaseOrder, plan: ReleasePl
   const finish = { step: 'finish', ...record } as const;
   await deployment.move(
     finishTagOf(releases.production),
-    state,
+    moves.at(-1)!.state,
     `build ${name} has passed`,
     finish,
   );
 }
 
-/** All tags of a run get one state. So a canary loses what only it had, such as another folder's build. */
+async function moveOfTag(
+  deployment: Deployment,
+  tag: string,
+  ofProduction: StoredMoment,
+  release: ReleaseRecord,
+  order: ReleaseOrder,
+): Promise<{ readonly tag: string; readonly state: TagState; readonly record: ReleaseRecord }> {
+  const { stored, waiting } = stateOfStage(deployment, tag, ofProduction, release);
+  for (const record of waiting) {
+    const folders = foldersOfRelease(record);
+    const lacked = order.with.filter((path) => overlapsPathFilter(path, folders));
+    const kept = `${tag} keeps ${buildText(record)}`;
+    if (lacked.length === 0) await deployment.report(kept);
+    else await deployment.warn(`${kept}, and gets no change of ${namesInProse(lacked)} there`);
+  }
+  await nameChangesOfStage(deployment, tag, stored, [...foldersOfRelease(release), ...order.with]);
+  const withAssets = await withPreviousAssets(deployment, tag, stored, release);
+  const record = {
+    ...release,
+    ...(waiting.length > 0 && { waiting: waiting.map(({ run }) => run) }),
+    ...(withAssets && builtField(stored)),
+  };
+  return { tag, state: withId(deployment.replica, withAssets ?? stored), record };
+}
+
+/** A canary also gets what only production had, and loses what somebody has tagged there by hand. */
 async function nameChangesOfStage(
   deployment: Deployment,
   tag: string,
-  state: TagState,
+  state: StoredMoment,
   named: readonly string[],
 ): Promise<void> {
   const { replica, releases } = deployment;
@@ -120,7 +171,7 @@ async function nameChangesOfStage(
     .filter((path) => !matchesPathFilter(path, [LOCK_FILE, ...named]));
   if (paths.length === 0) return;
   await deployment.warn(
-    `${tag} gets the same files as ${releases.production}, which also changes there: ${firstFew(paths, PATHS_NAMED_MAX)}`,
+    `${tag} gets the other files of ${releases.production}, which also changes there: ${firstFew(paths, PATHS_NAMED_MAX)}`,
   );
 }
 
@@ -143,13 +194,14 @@ async function runTest(
 async function takeBack(
   deployment: Deployment,
   { name, build }: ReleaseOrder,
+  { keeps }: ReleasePlan['record'],
   thrown: WnError,
 ): Promise<WnError> {
   const { turn, releases } = deployment;
   const isCancelled = turn.isCancelled && !hasCode(thrown, 'fenced');
   let cause = isCancelled ? interruptedError() : thrown;
-  const good = goodBeforeRun(deployment);
-  if (good === undefined) {
+  const good = deployment.goodOf(releases.production);
+  if (good === null) {
     const stays =
       deployment.moved.size > 0
         ? `build ${name} stays, because ${releases.production} has no earlier release, so the servers may still serve it`
@@ -161,7 +213,7 @@ async function takeBack(
   try {
     for (const tag of tags) {
       const failure = await deployment
-        .returnTag(tag, good, `build ${name} has failed`)
+        .returnTag(tag, deployment.goodOf(tag)!, `build ${name} has failed`)
         .catch(rethrowIfBug);
       if (failure === undefined) returned.push(tag);
       else if (deployment.isMovedByOthers(tag)) cause = failure;
@@ -174,7 +226,7 @@ async function takeBack(
   if (build !== null) {
     const { folder } = build.source;
     await deployment
-      .returnFolder({ build: name, folder, files: () => build.files }, good)
+      .returnFolder({ build: name, folder, keeps, files: () => build.files }, good)
       .catch((error: unknown) =>
         deployment.warn(
           `warning: ${folder} may still have build ${name}, so don’t release it by hand: ${rethrowIfBug(error).message}`,
@@ -183,13 +235,4 @@ async function takeBack(
   }
   if (!turn.isCancelled) await deployment.waitForAll(returned);
   return deployment.failure(returned.length === 0 ? (turn.loss ?? cause) : cause, name);
-}
-
-/** Skips the run's own release, since a finish whose outcome was unknown may have been recorded. */
-function goodBeforeRun({ releases, run }: Deployment): GoodRelease | undefined {
-  for (const good of releases.good()) {
-    const record = releases.recordOf(good.move);
-    if (record?.step !== 'release' || record.run !== run) return good;
-  }
-  return undefined;
 }

@@ -24,6 +24,7 @@ import {
   type ReleaseRecord,
 } from '../../tree/follow/moveRecord.js';
 import { commitOfMove } from '../delivery/rollout.js';
+import { namesInProse } from '../results/inWords.js';
 
 /** A state that production has named without a failure. */
 export interface GoodRelease {
@@ -75,6 +76,12 @@ export interface BuildMove {
 /** Such as `build 41`, or the state's id if somebody has tagged it by hand. */
 export function releaseLabel(build: string | null, state: string): string {
   return build === null ? shortStateId(state) : `build ${build}`;
+}
+
+/** Such as `build 41 of site`. */
+export function buildText(record: ReleaseRecord): string {
+  const folders = foldersOfRelease(record);
+  return `build ${record.build}${folders.length === 0 ? '' : ` of ${namesInProse(folders)}`}`;
 }
 
 export function labelOfRelease({ build, move }: Pick<GoodRelease, 'build' | 'move'>): string {
@@ -170,13 +177,16 @@ export class Releases {
     }
   }
 
-  /** The last good release of this folder. Null if there is none, or after a move by hand. */
-  lastGoodIn(folder: string): GoodRelease | null {
+  /** The good releases of this folder since the last move by hand, newest first. */
+  *goodIn(folder: string): Generator<GoodRelease, undefined> {
     for (const release of this.inForce()) {
-      if (release.record === null) break;
-      if (foldersOfRelease(release.record).includes(folder)) return release;
+      if (release.record === null) return;
+      if (foldersOfRelease(release.record).includes(folder)) yield release;
     }
-    return null;
+  }
+
+  lastGoodIn(folder: string): GoodRelease | null {
+    return this.goodIn(folder).next().value ?? null;
   }
 
   hasLaterBuild({ move, record }: BuildMove, folder: string): boolean {

@@ -2,13 +2,18 @@
 import { nullOn, WnError } from '../../core/errors.js';
 import type { GuardedCommand } from '../workspace/guardedCommand.js';
 import { createWorknode } from '../../tree/commit/edit.js';
-import { renewClaim, requireOwnClaimedNode } from '../claims/claims.js';
+import {
+  renewClaim,
+  requireOwnClaimedNode,
+  releaseClaim,
+  requireClaimedNode,
+} from '../claims/claims.js';
 import { CommandStop } from '../claims/commandStop.js';
 import { pushAndReleaseClaim } from '../claims/handIn.js';
 import { LeaseKeeper, type KeptClaim } from '../claims/keeper.js';
 import { claimTask } from '../claims/wait.js';
 import { ConsensusClient } from '../group/client.js';
-import { claimOn } from '../group/requests/claimsHere.js';
+import { claimOn, activeClaims } from '../group/requests/claimsHere.js';
 import { StrongCommitter } from '../strong/strongCommit.js';
 import { notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
@@ -16,6 +21,11 @@ import { withRepositoryAt } from '../workspace/repository.js';
 import { LOCK_FILE } from '../../tree/follow/moveRecord.js';
 import { deviceLabel } from '../results/authorship.js';
 import { showDuration } from '../schedule/plan.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import { liveOpsExceptText } from '../../repo/fold/api.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { isRunner } from '../../repo/introduction.js';
 
 const LOCK_TEXT = 'Whoever has the claim on this file may deploy.';
 /** The next job waits this long after a kill. */
@@ -66,28 +76,24 @@ export class DeployTurn {
   ): Promise<DeployTurn> {
     const { context, repository } = group;
     const { replica } = repository;
-    const node = given === undefined ? null : await requireOwnClaimedNode(group, given, timeoutMs);
-    if (given !== undefined && node === replica.view.entry(LOCK_FILE)?.node)
-      return new DeployTurn(group, given, timeoutMs);
-    await makeLockFile(group, timeoutMs);
-    // The wait is for another job's claim, not for a group that is away. And this copy may not know that claim.
-    await group.refresh(timeoutMs);
-    const lock = replica.view.entry(LOCK_FILE);
-    const claim = lock && claimOn(replica, lock.node);
-    if (claim !== null) {
-      const [holder, lease] = [deviceLabel(replica, claim.owner), showDuration(claim.leaseMs)];
-      await warnEvenIfQuiet(
-        context,
-        `waiting for the claim of ${holder} on ${LOCK_FILE}; if that job was killed, its claim ends within ${lease}`,
-      );
+    if (given !== undefined) {
+      // A job of a worker has the worker's token, and with a ticket it is another device.
+      const require = isRunner(replica) ? requireClaimedNode : requireOwnClaimedNode;
+      const node = await require(group, given, timeoutMs);
+      if (claimOn(replica, node)?.owner === replica.device && hasBeenLockFile(replica, node))
+        return new DeployTurn(group, given, timeoutMs);
     }
-    const terms = { leaseMs: LEASE_MS, timeoutMs };
-    const options = { ...terms, waitMs: TURN_WAIT_MS, warn: notice.bind(null, context) };
-    const held = await claimTask(group, { path: LOCK_FILE }, options);
+    const held = await claimLockFile(group, timeoutMs);
     const turn = new DeployTurn(group, held.claimed.token, timeoutMs);
-    turn.keeper = new LeaseKeeper(context, turn.keptClaim(), { ...terms, ...held }, () =>
-      turn.lose(),
-    );
+    const terms = { leaseMs: LEASE_MS, timeoutMs, ...held };
+    turn.keeper = new LeaseKeeper(context, turn.keptClaim(), terms, () => turn.lose());
+    // That claim may have ended during the wait.
+    if (given !== undefined) {
+      await requireClaimedNode(group, given, timeoutMs).catch(async (error: unknown) => {
+        await turn.end();
+        throw error;
+      });
+    }
     return turn;
   }
 
@@ -147,6 +153,59 @@ export class DeployTurn {
       wasEndedHere: () => Promise.resolve(false),
     };
   }
+}
+
+/**
+ * Scripts claim the lock file by its path, so a moved or deleted one is made again. But a job that has
+ * claimed the former file still has the turn, and this waits for it.
+ */
+async function claimLockFile(
+  group: ConsensusClient,
+  timeoutMs: number,
+): ReturnType<typeof claimTask> {
+  const { replica } = group.repository;
+  const lockNode = (): NodeId | undefined => replica.view.entry(LOCK_FILE)?.node;
+  const claimedFormerLock = (): NodeId | undefined =>
+    activeClaims(replica).find(({ node }) => node !== lockNode() && hasBeenLockFile(replica, node))
+      ?.node;
+  // The wait is for another job's claim, not for a group that is away. And this copy may not know that claim.
+  await group.refresh(timeoutMs);
+  for (;;) {
+    const former = claimedFormerLock();
+    if (former === undefined) await makeLockFile(group, timeoutMs);
+    const node = former ?? lockNode()!;
+    const held = await claimWhenOthersAreDone(group, node, timeoutMs);
+    if (node === lockNode() && claimedFormerLock() === undefined) return held;
+    await releaseClaim(group, held.claimed.token, timeoutMs);
+  }
+}
+
+async function claimWhenOthersAreDone(
+  group: ConsensusClient,
+  node: NodeId,
+  timeoutMs: number,
+): ReturnType<typeof claimTask> {
+  const { context, repository } = group;
+  const { replica } = repository;
+  const claim = claimOn(replica, node);
+  if (claim !== null) {
+    const [holder, lease] = [deviceLabel(replica, claim.owner), showDuration(claim.leaseMs)];
+    await warnEvenIfQuiet(
+      context,
+      `waiting for the claim of ${holder} on ${lastKnownPath(replica.view, node)}; if that job was killed, its claim ends within ${lease}`,
+    );
+  }
+  const warn = notice.bind(null, context);
+  return claimTask(group, { node }, { leaseMs: LEASE_MS, timeoutMs, waitMs: TURN_WAIT_MS, warn });
+}
+
+function hasBeenLockFile(replica: Replica, node: NodeId): boolean {
+  const isLockPlace = (place: { readonly parent: NodeId; readonly name: string } | null): boolean =>
+    place?.parent === replica.root && place.name === LOCK_FILE;
+  return (
+    isLockPlace(replica.view.record(node).created) ||
+    [...liveOpsExceptText(replica, node)].some(({ op }) => op.op === 'place' && isLockPlace(op))
+  );
 }
 
 /** A strong commit makes the file, or two first jobs would each claim a file of their own. */

@@ -12,13 +12,12 @@ import {
   NO_FOLDER,
 } from '../../tree/follow/moveRecord.js';
 import { changedPaths, changesFile } from '../../tree/history/changedPaths.js';
-import { matchesPathFilter } from '../../tree/paths/names.js';
 import { capForTags } from '../history/moveTag.js';
 import { deviceLabel } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { Deployment, type DeployOptions, type DeployResult } from './deployment.js';
-import { mixStates, withId } from './mix.js';
+import { mixStates, withId, isInScope, type ReleaseScope } from './mix.js';
 import {
   isOfBuild,
   labelOfRelease,
@@ -29,6 +28,8 @@ import {
 } from './releases.js';
 import { namesInProse } from '../results/inWords.js';
 import { openState } from '../../tree/text/taggedFiles.js';
+import { nonEmpty } from '../../core/collections.js';
+import { nestedFolders } from './nestedFolders.js';
 
 const BUILDS_LISTED_MAX = 5;
 
@@ -44,13 +45,13 @@ export function undoBuild(
   return Deployment.inTurn(context, repository, options, async (deployment) => {
     const { releases } = deployment;
     const { undone, steps } = planUndo(deployment, build);
-    const { before, keys } = undone;
+    const { before } = undone;
     const leftovers = deployment.leftovers();
     const [first] = steps;
     const left = first && releases.newestMove(first[0])?.state;
     try {
       for (const [tag, step] of steps) {
-        if ('id' in step) await releaseUndo(deployment, tag, step, name, keys);
+        if ('id' in step) await releaseUndo(deployment, tag, step, undone);
         else await deployment.returnTag(tag, step, `build ${name} is undone`, name);
       }
     } catch (error) {
@@ -108,13 +109,21 @@ async function releaseUndo(
   deployment: Deployment,
   tag: string,
   state: TagState,
-  undoes: string,
-  keys: readonly string[],
+  { name: undoes, scope, keeps }: UndoneBuild,
 ): Promise<void> {
   const { run, options, releases } = deployment;
   const build = [...`undo-${undoes}`].slice(0, BUILD_NAME_CHARS_MAX).join('').trim();
   const before = showId(releases.newestMove(tag)!.state!.id);
-  const record = { run, tags: options.tags, build, undoes, folder: NO_FOLDER, with: keys, before };
+  const record = {
+    run,
+    tags: options.tags,
+    build,
+    undoes,
+    folder: NO_FOLDER,
+    with: scope.keys,
+    ...nonEmpty({ keeps }),
+    before,
+  };
   await deployment.move(tag, state, `build ${undoes} is undone`, { step: 'release', ...record });
   await deployment.report(`took build ${undoes} out of ${tag}, which keeps its later releases`);
 }
@@ -123,7 +132,9 @@ interface UndoneBuild {
   readonly name: string;
   /** Its releases, newest first: one for each folder. */
   readonly moves: readonly BuildMove[];
-  readonly keys: readonly string[];
+  readonly scope: ReleaseScope;
+  /** The folders inside the build's that have releases of their own, also since the build. */
+  readonly keeps: readonly string[];
   /** The release whose files come back at those paths. */
   readonly before: GoodRelease;
 }
@@ -147,7 +158,19 @@ function planUndo(deployment: Deployment, build: BuildName): UndoPlan {
       : [{ ...newest, record: { ...newest.record, folder, folders: [] } }];
   if (folder === null) refuseOtherProject(main, moves);
   const keys = [...new Set(moves.flatMap(({ record }) => keysOfRelease(record)))];
-  const undone = { name, moves, keys, before: releaseBeforeBuild(deployment, main, build, moves) };
+  const nested = moves.flatMap(({ record }) => [
+    ...(record.keeps ?? []),
+    ...foldersOfRelease(record).flatMap((each) => nestedFolders(deployment.replica, main, each)),
+  ]);
+  const keeps = keys.includes('') ? [] : [...new Set(nested)];
+  const scope = { keys, keeps: keeps.map(keyOfPath) };
+  const undone = {
+    name,
+    moves,
+    scope,
+    keeps,
+    before: releaseBeforeBuild(deployment, main, build, moves),
+  };
   const later = laterRelease(deployment, main, undone);
   if (later !== null) throw movedSince(deployment, main.production, later, name);
   const leftovers = deployment.leftovers();
@@ -161,12 +184,8 @@ function planUndo(deployment: Deployment, build: BuildName): UndoPlan {
     const hasBuild = record?.build === name && record.step !== 'finish' && isAll;
     const isShared = isForProduction && (tag === production || releases.isInUse(tag));
     const isNamed = options.tags.includes(tag);
-    const back =
-      hasBuild && isNamed && !isShared
-        ? releaseBefore(deployment, tag, build)
-        : leftovers.has(tag) || (hasBuild && isShared)
-          ? releaseBefore(deployment, production, build)
-          : null;
+    const goesBack = leftovers.has(tag) || (hasBuild && (isNamed || isShared));
+    const back = goesBack ? releaseBefore(deployment, tag, build) : null;
     const from = back ?? (isShared || isNamed ? releases.of(tag).lastGood() : null);
     const step = from && (withoutBuild(deployment, tag, from, undone) ?? back);
     if (step) steps.set(tag, step);
@@ -217,7 +236,7 @@ function releaseBeforeBuild(
 function laterRelease(
   deployment: Deployment,
   releases: Releases,
-  { moves, keys, before }: UndoneBuild,
+  { moves, scope, before }: UndoneBuild,
 ): GoodRelease | null {
   const folders = moves.flatMap(({ record }) => foldersOfRelease(record));
   for (const later of releases.inForce()) {
@@ -226,7 +245,7 @@ function laterRelease(
     if (move.state.id === before.move.state.id) return null;
     if (record === null || previous === null) return later;
     if (foldersOfRelease(record).some((folder) => folders.includes(folder))) return later;
-    if (differingFiles(deployment, previous.move.state, move.state, keys).length > 0) return later;
+    if (differingFiles(deployment, previous.move.state, move.state, scope).length > 0) return later;
   }
   return null;
 }
@@ -241,19 +260,19 @@ function withoutBuild(
   from: GoodRelease,
   undone: UndoneBuild,
 ): TagState | null {
-  const { name, moves, keys, before } = undone;
+  const { name, moves, scope, before } = undone;
   const [{ replica }, releases] = [deployment, deployment.releases.of(tag)];
   const [built, tagged] = [moves[0]!.move.state, from.move.state];
   // An earlier release, to which the tag goes back, may share some files with the build.
   if (from.madeAt <= before.madeAt) return null;
-  const others = new Set(differingFiles(deployment, built, tagged, keys));
-  const changed = differingFiles(deployment, before.move.state, built, keys);
+  const others = new Set(differingFiles(deployment, built, tagged, scope));
+  const changed = differingFiles(deployment, before.move.state, built, scope);
   if (changed.every((path) => others.has(path))) return null;
   const hasLaterBuild = (each: BuildMove): boolean =>
     foldersOfRelease(each.record).some((folder) => releases.hasLaterBuild(each, folder));
   if (moves.some(hasLaterBuild)) return null;
   if (others.size === 0 && from.record !== null)
-    return withId(replica, mixStates(replica, tagged, before.move.state, keys).stored);
+    return withId(replica, mixStates(replica, tagged, before.move.state, scope).stored);
   if (from.madeAt < moves[0]!.move.hlc || from.record?.undoes !== undefined) return null;
   throw movedSince(deployment, tag, from, name);
 }
@@ -262,14 +281,14 @@ function differingFiles(
   { replica }: Deployment,
   one: TagState,
   other: TagState,
-  keys: readonly string[],
+  scope: ReleaseScope,
 ): readonly string[] {
   return changedPaths(openState(replica, one), openState(replica, other))
-    .filter((change) => changesFile(change) && matchesPathFilter(keyOfPath(change.path), keys))
+    .filter((change) => changesFile(change) && isInScope(keyOfPath(change.path), scope))
     .map(({ path }) => path);
 }
 
-/** For a tag to which another job has released the build, such as a canary before an approval. */
+/** The tag's own, since other builds may wait there. A tag that is new goes to that of production. */
 function releaseBefore(deployment: Deployment, tag: string, build: BuildName): GoodRelease {
   const { releases } = deployment;
   const before =

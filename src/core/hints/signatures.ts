@@ -36,7 +36,7 @@ export interface Signatures {
   'completion': { args: [('bash' | 'zsh' | 'fish')]; switches: never; options: 'line' };
   'config': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'unset'; options: never };
   'conflicts': { args: [(PathArgument | undefined)?]; switches: 'literal' | 'force' | 'mergetool' | 'late' | 'strong'; options: 'resolve' | 'tool' | 'field' | 'line' | 'stale-save' | 'token' | 'timeout' | 'limit' | 'n' | 'after' };
-  'deploy': { args: [(Word | undefined)?]; switches: 'yes' | 'y'; options: 'to' | 'build' | 'with' | 'undo' | 'tag' | 'test' | 'secret' | 'wait' | 'max-lag' | 'timeout' | 'ticket' | 'as' };
+  'deploy': { args: [(Word | undefined)?]; switches: 'yes' | 'y'; options: 'to' | 'build' | 'with' | 'take-over' | 'keep-assets' | 'undo' | 'tag' | 'test' | 'secret' | 'wait' | 'max-lag' | 'timeout' | 'ticket' | 'as' };
   'device list': { args: [(Word | undefined)?]; switches: 'all'; options: 'limit' | 'n' | 'after' };
   'device rename': { args: [Word]; switches: never; options: never };
   'device retire': { args: []; switches: 'force' | 'dry-run' | 'offline'; options: never };

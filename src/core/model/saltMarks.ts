@@ -23,6 +23,9 @@ export const SALT_MARKS = {
   gitDate: 'gitd',
   outputs: 'outp',
   release: 'rels',
+  /** Files that only a tag is to have. The next change brings the workspace's own back. */
+  forTag: 'tagv',
+  afterTag: 'tagb',
   printed: '>',
   /** A report of a purge. The next two add to it. */
   checked: 'checked',

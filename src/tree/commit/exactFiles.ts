@@ -22,6 +22,10 @@ import { deleteOps, foldersFor } from './edit.js';
 import type { CommitOutcome, WorkCopy } from './workCopy.js';
 import { markedSalt } from '../../core/model/saltMarks.js';
 
+/** These tell the commits of `wn deploy` from people's edits. */
+export const RELEASE_MARKS = ['release', 'forTag', 'afterTag'] as const;
+export type ReleaseMark = (typeof RELEASE_MARKS)[number];
+
 export interface ExactFile extends FileFacts {
   /** Returns the value of the body, and stores its blob if it needs one. Absent for a folder. */
   readonly store?: (replica: Replica) => Promise<Value>;
@@ -33,8 +37,12 @@ export type ExactFiles = ReadonlyMap<string, ExactFile>;
 /** What is below `folder` in a state, without that folder itself. */
 export function exactFilesOf(state: FoldedState, folder: string): ExactFiles {
   const isFolder = folder === '' || state.view.entry(folder)?.type === 'folder';
+  return exactFilesAt(state, isFolder ? state.view.walk(folder) : []);
+}
+
+export function exactFilesAt(state: FoldedState, entries: Iterable<ViewEntry>): ExactFiles {
   return new Map(
-    Array.from(isFolder ? state.view.walk(folder) : [], (entry) => [
+    Array.from(entries, (entry) => [
       entry.path,
       {
         ...fileFactsOf(state, entry),
@@ -101,6 +109,7 @@ export async function commitExactFiles(
   wanted: ExactFiles,
   paths: readonly string[],
   message: string,
+  mark: ReleaseMark = 'release',
 ): Promise<CommitOutcome> {
   const { replica } = work;
   const bodies = new Map<string, Value | undefined>();
@@ -111,8 +120,7 @@ export async function commitExactFiles(
     await replica.flush(null);
   }, work.lockTimeoutMs);
   return work.change(message, (draft) => {
-    // So that a job can tell a released build from a person's edit.
-    draft.beginSaltWith(markedSalt('release'));
+    draft.beginSaltWith(markedSalt(mark));
     draft.takesSecrets = true;
     const writer = new ExactWriter(work, draft);
     for (const path of paths) writer.write(path, wanted.get(path), bodies.get(path));

@@ -1,8 +1,16 @@
 /** What `wn deploy` says in the message of a tag's move (docs/design/deploy.md). Jobs and servers read it. */
 import { parseJson } from '../../core/encoding/json.js';
 import type { Replica } from '../../repo/replica.js';
-import { movesOfTag, type TagMove } from '../../repo/tags/api.js';
+import {
+  movesOfTag,
+  type TagMove,
+  STORED_MOMENT_CODEC,
+  type StoredMoment,
+  type TagPlace,
+} from '../../repo/tags/api.js';
 import { keyOfPath, PATH_KEY } from '../../repo/past/api.js';
+import { fromHex, toHex } from '../../core/bytes.js';
+import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 
 export const BUILD_NAME_CHARS_MAX = 100;
 const BUILD_NAME = new RegExp(`^[^\\p{C}]{1,${BUILD_NAME_CHARS_MAX}}$`, 'u');
@@ -33,6 +41,14 @@ export interface ReleaseRecord extends RecordOfRun {
   readonly folders?: readonly string[];
   /** The keys of the other paths that the release has taken. */
   readonly with?: readonly string[];
+  /** The folders inside those of the build that have releases of their own, and so stay. */
+  readonly keeps?: readonly string[];
+  /** The folders in which the previous build's files stay. */
+  readonly assets?: readonly string[];
+  /** The state without those files, in hex. Absent if there were none. */
+  readonly built?: string;
+  /** The runs of the builds that wait on this tag, and that the move has left there. */
+  readonly waiting?: readonly string[];
   /** The tag on which this build had passed before. */
   readonly from?: string;
   /** The id of the state that an undo of this build returns to. Null for a first release. */
@@ -71,16 +87,26 @@ export function recordOfMove(replica: Replica, move: TagMove | undefined): MoveR
   if (!Array.isArray(record?.tags) || !(record.build === null || isBuildName(record.build)))
     return null;
   if (record.step !== 'release') return record;
-  const { folder, folders = [], with: keys = [] } = record;
+  const { folder, folders = [], with: keys = [], built = '' } = record;
+  const { keeps = [], assets = [], waiting = [] } = record;
   const isText = (value: unknown): value is string => typeof value === 'string';
   const fits =
-    [folders, keys].every(Array.isArray) &&
-    [folder, ...folders].every(isText) &&
+    [folders, keys, keeps, assets, waiting].every(Array.isArray) &&
+    [folder, built, ...folders, ...keeps, ...assets, ...waiting].every(isText) &&
     keys.every((key) => isText(key) && PATH_KEY.test(key));
   return fits ? record : null;
 }
 
-export type ReleasedPaths = Pick<ReleaseRecord, 'folder' | 'folders' | 'with'>;
+export function builtField(state: StoredMoment): Pick<ReleaseRecord, 'built'> {
+  return { built: toHex(encodeCanonical(STORED_MOMENT_CODEC.encode(state))) };
+}
+
+/** The state of a release, without the assets that it has kept from the previous build. Throws `invalid`. */
+export function builtStateOf({ state }: TagPlace, { built }: ReleaseRecord): StoredMoment {
+  return built === undefined ? state : STORED_MOMENT_CODEC.decode(decodeCanonical(fromHex(built)));
+}
+
+export type ReleasedPaths = Pick<ReleaseRecord, 'folder' | 'folders' | 'with' | 'keeps'>;
 
 export function foldersOfRelease({ folder, folders = [] }: ReleasedPaths): readonly string[] {
   return folder === NO_FOLDER ? [] : [folder, ...folders];

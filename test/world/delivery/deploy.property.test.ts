@@ -349,7 +349,6 @@ async function releaseBesideColleagues(world: SimWorld, random: Seeded, seen: Se
       toLive(name, source, tops);
     } else if (kind === 'failure') {
       [ending, exit] = [await deploy(TAGS, files, ...words, '--test', 'false'), 3];
-      wanted.canary = wanted.live;
     } else if (history.length > 0) {
       const at = random.int(Math.max(0, history.length - 3), history.length - 1);
       const undone = history[at]!;
