@@ -4,9 +4,24 @@ const { randomUUID } = require('node:crypto');
 const fs = require('node:fs');
 const path = require('node:path');
 
-const { GITHUB_ENV, GITHUB_PATH, INPUT_TICKET = '', RUNNER_TEMP } = process.env;
+const { GITHUB_ENV, GITHUB_PATH, INPUT_TICKET = '', PATH, RUNNER_TEMP, WN_OWN_NODE } = process.env;
 
-/** The launchers name this Node.js, so that a later step may set up an older one for its own work. */
+/**
+ * setup-node has put its folder before the job's PATH, and no step can remove a folder from there. So
+ * the job's folders go in front again, in their order, up to the last one with a hidden program.
+ */
+function restoreJobPrograms() {
+  const has = (name) => (folder) => fs.existsSync(path.join(folder, name));
+  const all = PATH.split(path.delimiter).filter((folder) => folder !== '');
+  // On Windows, bash has put folders of its own first.
+  const [added, ...ofJob] = all.slice(all.findIndex(has(path.basename(process.execPath))));
+  const last = Math.max(...fs.readdirSync(added).map((name) => ofJob.findIndex(has(name))));
+  // The runner puts each line before the earlier ones.
+  for (const folder of ofJob.slice(0, last + 1).reverse())
+    fs.appendFileSync(GITHUB_PATH, `${folder}\n`);
+}
+
+/** The launchers name this Node.js, so that the job may use any other for its own work. */
 function putOnPath() {
   const folder = fs.mkdtempSync(path.join(RUNNER_TEMP, 'wn-'));
   const words = [process.execPath, path.join(__dirname, 'wn.js')];
@@ -31,6 +46,7 @@ function passOn(ticket) {
   fs.appendFileSync(GITHUB_ENV, `WN_TICKET<<${delimiter}\n${ticket}\n${delimiter}\n`);
 }
 
+if (WN_OWN_NODE === 'true') restoreJobPrograms();
 putOnPath();
 const given = INPUT_TICKET.trim();
 if (given !== '') {

@@ -9,7 +9,7 @@ import { commitPackage, makeTag } from '../../../scripts/release/tag.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { ROOT } from '../../support/program.js';
 import { skip, whyNo } from '../../support/skip.js';
-import { GitHubJob, type Step } from '../support/gitHubJob.js';
+import { GitHubJob, RUNNER_NODE, type Step } from '../support/gitHubJob.js';
 
 const DRAW =
   'echo "drew $(wn set counters.md build++ --strong --ticket env:WN_TICKET --get values.build)"';
@@ -76,6 +76,26 @@ describe('a release’s tag as a GitHub Action', function () {
     assert.match(job.log, /^drew 1$/m);
     assert.ok(!job.log.includes(ticket.slice(20, 60)), job.log);
   });
+
+  for (const chosen of [null, 20, 26])
+    it(`leaves the job its ${chosen === null ? 'runner’s Node.js' : `Node.js ${chosen}`}, and the order of its programs`, async () => {
+      const job = newJob({});
+      const addTool = (name: string): Step => ({
+        run: `mkdir ${name}; ln -s /bin/true ${name}/tool; echo "$PWD/${name}" >> "$GITHUB_PATH"`,
+      });
+      const own = { uses: 'actions/setup-node@v7', with: { 'node-version': `${chosen}` } };
+      const look = '{ command -v node npm tool git; npm; node -p process.versions.node; }';
+      await job.run([
+        addTool('first'),
+        ...(chosen === null ? [] : [own]),
+        addTool('second'),
+        { run: `echo '{"packageManager": "npm@11.0.0"}' > package.json; ${look} > before` },
+        setUp(''),
+        { run: `wn --version; ${look} | diff before -; npm` },
+      ]);
+      assert.match(job.log, new RegExp(`^wn \\d.*\nnpm of ${chosen ?? RUNNER_NODE}\n$`, 'm'));
+      assert.deepEqual(job.installed, chosen === 20 ? [20, 26] : [26]);
+    });
 
   it('hides a ticket that is no secret of GitHub’s from then on, also a wrapped one', async () => {
     const job = newJob({ 'steps.vault.outputs.ticket': ticket.replace(/.{64}/g, '$&\r\n') });

@@ -14,6 +14,7 @@ import {
   GITHUB_JOB,
   GITHUB_WORKFLOW,
   gitLabStep,
+  RELEASE_WORKFLOW,
   type JobValues,
 } from '../support/ciRecipes.js';
 import { GitHubJob } from '../support/gitHubJob.js';
@@ -27,7 +28,7 @@ const TOKEN = 's3cret';
 /** Fails if another job deploys at the same time. */
 const DEPLOY = `${GUARD}mkdir ../deploying
 sleep 0.5
-echo "$BUILD" >> ../deployed
+echo "$RUN" >> ../deployed
 rmdir ../deploying
 `;
 
@@ -49,7 +50,12 @@ function runAtGitHub(values: JobValues, workspace: string, env: Env): Promise<vo
     workspace,
     temp: fs.mkdtempSync(join(workspace, '../runner-')),
     action: ROOT,
-    env: { ...env, GITHUB_SERVER_URL: values.gitServer, GITHUB_SHA: values.sha },
+    env: {
+      ...env,
+      GITHUB_SERVER_URL: values.gitServer,
+      GITHUB_SHA: values.sha,
+      GITHUB_RUN_NUMBER: `${values.run}`,
+    },
     context: { 'github.token': values.gitToken, 'secrets.WN_TICKET': values.ticket },
   });
   return job.run(GITHUB_JOB.steps, GITHUB_JOB.env);
@@ -69,15 +75,17 @@ const RECIPES = [
 describe('the recipes for CI', function () {
   this.timeout(PRODUCT_TEST_MS);
 
-  it('have a workflow that passes actionlint', function () {
+  it('have workflows that pass actionlint', function () {
     const why = whyNo('actionlint', '-version', 'actionlint from conda-forge');
     if (why !== null) skip(this, why);
-    const linted = spawnSync('actionlint', ['-'], { input: GITHUB_WORKFLOW, encoding: 'utf8' });
-    assert.deepEqual([linted.status, linted.stdout + linted.stderr], [0, '']);
+    for (const input of [GITHUB_WORKFLOW, RELEASE_WORKFLOW]) {
+      const linted = spawnSync('actionlint', ['-'], { input, encoding: 'utf8' });
+      assert.deepEqual([linted.status, linted.stdout + linted.stderr], [0, '']);
+    }
   });
 
   for (const [name, user, runJob] of RECIPES) {
-    it(`give two jobs of ${name} their own number, their turn and shared files`, async function () {
+    it(`give two jobs of ${name} their own number, their turn and shared files, and skip an old rerun`, async function () {
       const why = whyNoGitServer();
       if (why !== null) skip(this, why);
       const top = scratch();
@@ -99,23 +107,26 @@ describe('the recipes for CI', function () {
         fs.writeFileSync(join(checkout, 'build.sh'), '#!/bin/sh\n', { mode: 0o755 });
         const { origin } = new URL(server.url);
         const values = { ticket, gitServer: origin, gitToken: TOKEN, sha: 'c0ffee' };
-        const jobs = ['one', 'two'].map(folder).map((HOME) => {
+        const start = (runner: string, run: number): Promise<void> => {
+          const HOME = folder(runner);
           const own = { PATH: process.env['PATH'] ?? '', HOME, TMPDIR: HOME };
-          return runJob(values, checkout, { ...own, GIT_CONFIG_NOSYSTEM: '1' });
-        });
+          return runJob({ ...values, run }, checkout, { ...own, GIT_CONFIG_NOSYSTEM: '1' });
+        };
+        const jobs = [start('one', 9), start('two', 10)];
         await Promise.allSettled(jobs);
         await Promise.all(jobs);
         assert.ok(offersToken(join(top, 'one'), origin));
         assert.ok(!offersToken(join(top, 'one'), 'https://other.invalid'));
         assert.deepEqual(fs.readdirSync(join(top, 'one')), ['.gitconfig']);
         const deployed = fs.readFileSync(join(top, 'deployed'), 'utf8');
-        // Build 1 is skipped if build 2 has asked for the lock first.
-        assert.match(deployed, /^(1\n)?2\n$/);
-        const late = `wn claim deploy.md --ticket env:WN_TICKET -- ./deploy.sh`;
-        await bash(late, checkout, { ...own, BUILD: '1', WN_TICKET: ticket });
+        // Run 9 is skipped if run 10 has asked for the lock first.
+        assert.match(deployed, /^(9\n)?10\n$/);
+        await start('old rerun', 9);
         assert.equal(fs.readFileSync(join(top, 'deployed'), 'utf8'), deployed);
+        await start('newest rerun', 10);
+        assert.equal(fs.readFileSync(join(top, 'deployed'), 'utf8'), `${deployed}10\n`);
         await bash('wn sync', desk, own);
-        for (const file of ['builds/1.txt', 'builds/2.txt']) {
+        for (const file of [1, 2, 3, 4].map((build) => `builds/${build}.txt`)) {
           assert.equal(fs.readFileSync(join(desk, file), 'utf8'), 'c0ffee\n');
         }
       } finally {

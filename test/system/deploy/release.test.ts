@@ -6,33 +6,35 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { parse } from 'yaml';
 import { eventually } from '../../support/anchor.js';
+import { ROOT } from '../../support/program.js';
 import { skip } from '../../support/skip.js';
 import { WAIT_MS } from '../support/ciJob.js';
-import { blockWith, CI_PAGE } from '../support/ciRecipes.js';
+import { blockWith, CI_PAGE, RELEASE_WORKFLOW } from '../support/ciRecipes.js';
+import { GitHubJob } from '../support/gitHubJob.js';
 import { NginxFleet } from '../support/nginxFleet.js';
 import { whyNoNginx } from '../support/webServer.js';
 
-const RELEASE = blockWith(CI_PAGE, 'exec wn deploy dist --to site --build "$BUILD"');
-const UNDO = /^wn deploy --undo .*/m.exec(CI_PAGE)![0].replace(/\d+/, '"$BUILD"');
+const RELEASE = blockWith(CI_PAGE, 'exec wn deploy dist --to site --build "$RUN.$BUILD"');
+const UNDO = /^wn deploy --undo .*/m.exec(CI_PAGE)![0].replace(/\d+/, '"$RUN.$BUILD"');
 
 /** Passes once the first server of the tag answers with the build. */
 const SMOKE_TEST = `#!/bin/sh
 [ "$WN_TAG" = canary ] && server=canary || server=web1
-until curl -s --noproxy '*' --unix-socket ../$server/site.sock localhost | grep -qx "$BUILD"; do sleep 0.1; done`;
+until curl -s --noproxy '*' --unix-socket ../$server/site.sock localhost | grep -qx "$RUN"; do sleep 0.1; done`;
 
 describe('wn deploy, with nginx', function () {
   this.timeout(4 * WAIT_MS);
   let fleet: NginxFleet;
   let runners = 0;
 
-  const job = (build: number, script: string): string =>
-    `export BUILD=${build} WN_TICKET="$(cat ../desk/ci.ticket)"\n${script}`;
+  const job = (run: number, script: string, drawn = run): string =>
+    `export RUN=${run} BUILD=${drawn} WN_TICKET="$(cat ../desk/ci.ticket)"\n${script}`;
 
-  function releaseJob(build: number, { test = SMOKE_TEST, key = '$uri' } = {}) {
+  function releaseJob(build: number, { test = SMOKE_TEST, key = '$uri', drawn = build } = {}) {
     const runner = `runner${++runners}`;
     fleet.writeBuild(`${runner}/dist`, build, key);
     fleet.write(`${runner}/smoke.sh`, test);
-    return [runner, job(build, RELEASE)] as const;
+    return [runner, job(build, RELEASE, drawn)] as const;
   }
 
   const undo = (build: number, exit = 0) => fleet.run(`runner${++runners}`, job(build, UNDO), exit);
@@ -49,7 +51,13 @@ describe('wn deploy, with nginx', function () {
     await fleet.run(...releaseJob(1));
     await fleet.serves(1);
     const { stdout } = await fleet.run(...releaseJob(2));
-    assert.equal(stdout, 'canary and live name build 2, and the servers have it\n');
+    assert.equal(stdout, 'canary and live name build 2.2, and the servers have it\n');
+    await fleet.serves(2);
+  });
+
+  it('refuses a rerun of an old job, which has drawn a higher number', async () => {
+    const { stderr } = await fleet.run(...releaseJob(1, { drawn: 3 }), 14);
+    assert.match(stderr, /build 2.2, which is newer than 1.3/);
     await fleet.serves(2);
   });
 
@@ -75,7 +83,7 @@ describe('wn deploy, with nginx', function () {
     child.kill('SIGINT');
     const { status, stderr } = await ended;
     assert.notEqual(status, 0);
-    assert.match(stderr, /canary names build 2, .* live names build 2/);
+    assert.match(stderr, /canary names build 2.2, .* live names build 2.2/);
     await fleet.serves(2);
   });
 
@@ -90,7 +98,7 @@ describe('wn deploy, with nginx', function () {
       WAIT_MS,
     );
     child.kill('SIGKILL');
-    assert.match((await ended).stderr, /canary names build 2, .* live names build 2/);
+    assert.match((await ended).stderr, /canary names build 2.2, .* live names build 2.2/);
     await fleet.serves(2);
   });
 
@@ -104,14 +112,20 @@ describe('wn deploy, with nginx', function () {
   });
 
   it('runs the workflow with a canary, an approval and a hot fix', async () => {
-    const { jobs } = parse(blockWith(CI_PAGE, 'name: release'));
+    const { jobs } = parse(RELEASE_WORKFLOW);
     const runJob = (name: string, number: number) => {
       const runner = `runner${++runners}`;
       fleet.writeBuild(`${runner}/source`, number);
       fleet.write(`${runner}/build.sh`, '#!/bin/sh\nmv source dist');
       fleet.write(`${runner}/smoke.sh`, SMOKE_TEST);
-      const variables = `export GITHUB_RUN_NUMBER=${number} FIX=conf/auth.conf`;
-      return fleet.run(runner, job(number, `${variables}\n${jobs[name].steps.at(-1).run}`));
+      const HOME = fleet.path(runner);
+      const numbers = { GITHUB_RUN_NUMBER: `${number}`, RUN: `${number}` };
+      const ticket = fs.readFileSync(fleet.path('desk/ci.ticket'), 'utf8');
+      return new GitHubJob({
+        ...{ workspace: HOME, temp: HOME, action: ROOT },
+        env: { PATH: process.env['PATH'] ?? '', HOME, TMPDIR: HOME, ...numbers },
+        context: { 'secrets.WN_TICKET': ticket, 'inputs.path': 'conf/auth.conf' },
+      }).run(jobs[name].steps);
     };
     const setting = (server: string) =>
       fs.readFileSync(fleet.path(`${server}/srv/live/conf/auth.conf`), 'utf8');

@@ -59,7 +59,8 @@ export class CiJob {
       'rollback.sh': ROLLBACK_SH,
     }))
       fs.writeFileSync(join(checkout, path), script, { mode: 0o755 });
-    const values = { ticket, sha, gitServer: 'https://git.invalid', gitToken: 'unused' };
+    // `release.sh` orders the jobs by their drawn numbers.
+    const values = { ticket, sha, run: 1, gitServer: 'https://git.invalid', gitToken: 'unused' };
     const { script, env } = (system === 'GitHub' ? gitHubStep : gitLabStep)(values);
     const PATH = `${checkout}/ci:${process.env['PATH']}`;
     // With anchors, the page needs no credential helper.

@@ -28,6 +28,7 @@ export const CI_PAGE = guidePage('ci.md').replace(/(?<=^```console\n).*?(?=^```$
     .join(''),
 );
 export const GITHUB_WORKFLOW = blockWith(CI_PAGE, 'name: deploy');
+export const RELEASE_WORKFLOW = blockWith(CI_PAGE, 'name: release');
 export const GITHUB_JOB: { env: JobStep['env']; steps: Step[] } =
   parse(GITHUB_WORKFLOW).jobs.deploy;
 
@@ -36,6 +37,8 @@ export interface JobValues {
   readonly gitServer: string;
   readonly gitToken: string;
   readonly sha: string;
+  /** The number that the CI system gives to a push, and that a rerun keeps. */
+  readonly run: number;
 }
 
 export interface JobStep {
@@ -44,7 +47,7 @@ export interface JobStep {
 }
 
 /** The last step, with the ticket that the action passes on. */
-export function gitHubStep({ ticket, gitServer, gitToken, sha }: JobValues): JobStep {
+export function gitHubStep({ ticket, gitServer, gitToken, sha, run }: JobValues): JobStep {
   const values: JobStep['env'] = {
     '${{ github.token }}': gitToken,
     '${{ secrets.WN_TICKET }}': ticket,
@@ -52,11 +55,14 @@ export function gitHubStep({ ticket, gitServer, gitToken, sha }: JobValues): Job
   const [action, step] = GITHUB_JOB.steps.slice(-2) as [Step, Step];
   const given = Object.entries({ ...GITHUB_JOB.env, WN_TICKET: action.with!['ticket']! });
   const env = Object.fromEntries(given.map(([name, value]) => [name, values[value] ?? value]));
-  return { script: step.run!, env: { ...env, GITHUB_SERVER_URL: gitServer, GITHUB_SHA: sha } };
+  return {
+    script: step.run!,
+    env: { ...env, GITHUB_SERVER_URL: gitServer, GITHUB_SHA: sha, GITHUB_RUN_NUMBER: `${run}` },
+  };
 }
 
 /** All lines run in one shell. The installation is left out: `.ci/install` runs that line. */
-export function gitLabStep({ ticket, gitServer, gitToken, sha }: JobValues): JobStep {
+export function gitLabStep({ ticket, gitServer, gitToken, sha, run }: JobValues): JobStep {
   const { before_script: before, script } = parse(blockWith(CI_PAGE, 'before_script:')).deploy;
   const [install, ...login] = before;
   assert.ok(guidePage('install.md').includes(`\n${install}\n`), `install.md lacks: ${install}`);
@@ -67,6 +73,7 @@ export function gitLabStep({ ticket, gitServer, gitToken, sha }: JobValues): Job
       CI_SERVER_URL: gitServer,
       CI_JOB_TOKEN: gitToken,
       CI_COMMIT_SHA: sha,
+      CI_PIPELINE_IID: `${run}`,
     },
   };
 }
