@@ -181,7 +181,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'hooks/noted hooks/due':
         'the paths for which `hooks.arrived` hasn’t succeeded yet, ended by NUL',
       'published.json':
-        'for `publish.link`: the last state that was tried, why it failed, the last that was published, and the age of old folders',
+        'for `publish.link`: the last state that was tried, why it failed, the last ones that were published, and the age of old folders',
       'tree/unexplained.json': 'files that may be newer than the history',
       'tree/version-copies.json': 'the other versions that `wn` has written beside files',
     },

@@ -155,6 +155,15 @@ describe('a power cut', () => {
     draft.addFile('docs/index.html', 'file 666 1', [NEW]);
     assert.deepEqual(await cut.lossesAfter(() => draft.seal()), []);
     await losesNothing(() => link.switchTo(draft.name));
+    const copied = new PowerCut(root);
+    const next = link.draft('0123456789', true);
+    next.addFolder('docs', 'folder 777 ');
+    const listed = link.folder(draft.name).readList()!.get('docs/index.html')!;
+    assert.ok(next.shareFile('docs/index.html', draft.path, listed));
+    // The copy then stays in place of a hard link.
+    fs.utimesSync(`${draft.path}/docs/index.html`, 1, 1);
+    assert.deepEqual(await copied.lossesAfter(() => next.seal()), []);
+    await losesNothing(() => link.withdraw());
     await losesNothing(() => copyFileDurably(at('a/old'), at('b/c/edited')));
   });
 

@@ -36,6 +36,8 @@ export const DISK_SYNCS: ChecksByTest = {
     ],
     [LINK, 'await fsyncFolder(dirname(made))'],
     [LINK, /(?<=temp, this.path\);\s+)await fsyncFolder\(dirname\(this.path\)\)/],
+    [LINK, 'await fsyncFolder(this.folders)'],
+    [LINK, /(?<=unlinkSync\(this.path\);\s+)await fsyncFolder\(dirname\(this.path\)\)/],
     [LINK, 'fsyncFolderSync(dirname(path))'],
     [LINK, 'fsyncData(fd)', 'Promise.resolve()'],
     [LINK, 'fsyncFolder(join(this.path, path))'],

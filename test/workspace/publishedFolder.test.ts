@@ -92,6 +92,29 @@ describe('a published folder', function () {
     assert.equal(fs.realpathSync(read('where').trim()), fs.realpathSync(link));
   });
 
+  it('never changes through a check that writes to an unchanged file', async () => {
+    await publish();
+    const before = fs.statSync(at('d/b'));
+    await release('port 81\n');
+    for (const write of ['echo x >>d/b', ': >d/b; false', 'chmod 600 d/b', 'touch d/b']) {
+      await web.run(
+        'config',
+        'hooks.check',
+        `trap 'cat "$OUT/srv/live/d/b" >"$OUT/seen"' EXIT; ${write}`,
+      );
+      assert.equal((await web.run('sync')).exit, 3, write);
+      const { ino, mode, mtimeMs } = fs.statSync(at('d/b'));
+      assert.deepEqual([ino, mode, mtimeMs], [before.ino, before.mode, before.mtimeMs], write);
+      assert.equal(fs.readFileSync(join(desk.root, 'seen'), 'utf8'), 'b\n', write);
+    }
+    await web.ok('config', 'hooks.check', 'grep b d/b');
+    await web.ok('sync');
+    assert.deepEqual(
+      [read('a'), fs.statSync(at('d/b')).ino, aside(), await kinds()],
+      ['port 81\n', before.ino, [], []],
+    );
+  });
+
   const DAMAGE: Record<string, [harm: () => void, saved?: string]> = {
     'a deleted file': [() => fs.rmSync(at('d/b'))],
     'an overwritten file': [() => fs.writeFileSync(at('a'), 'by hand\n'), 'by hand\n'],

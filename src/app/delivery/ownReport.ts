@@ -2,7 +2,7 @@
  * What this copy has done with the commits that it got. It is read from what the last update, the
  * publisher and the hook have recorded, so that any process can report it, and at any moment.
  */
-import { rethrowIfBug, unlessDamaged, WnError, type ErrorCode } from '../../core/errors.js';
+import { rethrowIfBug, unlessDamaged, WnError } from '../../core/errors.js';
 import { printTextsIn } from '../../core/phrase.js';
 import { followedTagName, settingOf } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
@@ -24,6 +24,7 @@ import { reportStoreOf } from '../../sync/reports/store.js';
 import { lastWrite, type WriteResult } from '../../tree/follow/writtenMove.js';
 import { awaitedConflict } from '../../tree/hold/heldFiles.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
+import { PASSING } from '../workspace/arrivals.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Context } from '../workspace/context.js';
 import { announceFollowedTag, lastForgotten } from './followers.js';
@@ -32,9 +33,6 @@ import { formerPlaceOf, notePlace, placeOf, placeOn } from './place.js';
 /** Without `serves`, the server shows the same state as in its last report. */
 type Facts = Pick<ServerReport, 'tag' | 'move' | 'outcome' | 'differs'> &
   Partial<Pick<ServerReport, 'serves'>>;
-
-/** These end by themselves, or with the next commits. */
-const PASSING: readonly ErrorCode[] = ['busy', 'interrupted', 'not_found'];
 
 /** The copies that have had no room for received commits in this process. */
 const withoutRoom = new WeakSet<Repository>();
@@ -205,8 +203,8 @@ function factsOf(repository: Repository, files: FileTrouble | null): Facts {
     ...(differs && { differs }),
   };
   if (move !== null && unshown === null) return { ...facts, serves: move.state };
-  const lacksLink = arrivals.isPublishing && arrivals.publisher?.hasState() === false;
-  return lacksLink ? { ...facts, serves: null } : facts;
+  const serves = arrivals.isPublishing ? arrivals.publisher?.servedState() : undefined;
+  return serves === undefined ? facts : { ...facts, serves };
 }
 
 /** Files that are held for a conflict are no failure of the server. */

@@ -10,7 +10,7 @@
  */
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
-import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
+import { WnError, rethrowIfBug, messageAndHint, type ErrorCode } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { pathForShell } from '../../core/hints/commandLine.js';
 import { printText, type UserText } from '../../core/phrase.js';
@@ -29,6 +29,9 @@ const LOCK = 'hooks/lock';
 /** Ends a command whose hook causes an arrival each time. The next sync runs the hook again. */
 const RUNS_MAX = 5;
 
+/** These failures end by themselves, or with the next commits. */
+export const PASSING: readonly ErrorCode[] = ['busy', 'interrupted', 'not_found'];
+
 /** Runs `work` while nothing else in this process uses the replica. */
 export type Exclusive = <T>(work: () => Promise<T>) => Promise<T>;
 
@@ -41,8 +44,8 @@ export interface Publisher {
   folder(): string;
   /** The build that it shows. Null if that isn't a release of `wn deploy`. */
   build(): string | null;
-  /** False while that place has no state at all. */
-  hasState(): boolean;
+  /** The id of the tagged state at that place. Null while it has no state at all, undefined if unknown. */
+  servedState(): string | null | undefined;
   /** Also repairs damage. Calls `Arrivals.note` before each switch. Returns why it couldn't. */
   publish(exclusive: Exclusive, retries: boolean): Promise<WnError | null>;
   /** Why the newest state isn't shown. Null if it is. `wasTried` is false before any attempt. */
@@ -54,8 +57,8 @@ export interface Publisher {
     | null;
   /** The folders of states that may have purged files. `isInUse` is false for an earlier link. */
   foldersBeforePurge(): readonly { readonly folder: string; readonly isInUse: boolean }[];
-  /** Runs `hooks.arrived`, and records what it builds in the published folder. */
-  aroundHook<T>(run: () => Promise<T>): Promise<T>;
+  /** Runs `hooks.arrived` in the published folder, and records what it builds there. */
+  aroundHook<T>(run: (folder: string) => Promise<T>): Promise<T>;
   /** Compares the published folder with its state, at the cost of a scan. Changes nothing. */
   inspect(): { readonly damaged: readonly string[]; readonly added: readonly string[] };
 }
@@ -233,9 +236,9 @@ export class Arrivals {
 
   private run(paths: readonly string[], build: string | null): Promise<HookFailure | null> {
     const { context, copy, isPublishing, publisher } = this;
-    const folder = isPublishing ? publisher!.folder() : copy.location.root;
-    const run = () => runHook(context, copy, 'arrived', { folder, paths, isPublishing, build });
-    return isPublishing ? publisher!.aroundHook(run) : run();
+    const run = (folder: string) =>
+      runHook(context, copy, 'arrived', { folder, paths, isPublishing, build });
+    return isPublishing ? publisher!.aroundHook(run) : run(copy.location.root);
   }
 
   /** Makes the noted paths due. Null while some file isn't written, which the hook must not see. */

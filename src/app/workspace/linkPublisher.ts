@@ -4,8 +4,11 @@
  * Damage behind the link is repaired in the same way, so that the hooks build and reload again.
  * Added files start no repair, or a service that writes a cache there would reload at each sync.
  *
- * The link is the truth. The record in `.wn/published.json` only saves work, and keeps the reason
- * for the list of findings.
+ * A build that `wn deploy` has taken back must not stay published, even if the check refuses the
+ * tag's state. The link then returns to the state that it had before, or goes if it had none.
+ *
+ * The link is the truth. The record in `.wn/published.json` saves work, and keeps the earlier
+ * states and the reason for the list of findings.
  */
 import { dirname } from 'node:path';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
@@ -19,12 +22,14 @@ import { holdsConflicts, settingOf } from '../../repo/config/api.js';
 import { waitForLock } from '../../repo/lock.js';
 import { tryCatchUp } from '../../repo/openIndex.js';
 import { currentStateOf } from '../../repo/past/api.js';
+import { findTag } from '../../repo/tags/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { firstFew } from '../../core/text/firstFew.js';
-import { notice, type Context } from './context.js';
+import { notice, warnEvenIfQuiet, type Context } from './context.js';
 import {
+  PASSING,
   releaseSuffix,
   type Arrivals,
   type Exclusive,
@@ -43,15 +48,19 @@ import {
 } from './publishedFiles.js';
 import {
   formerState,
+  isTakenBack,
   storedFormOf,
   undisputedState,
   withFiles,
   type ChosenState,
+  type EarlierState,
   type ShownState,
 } from './publishedState.js';
 
 const RECORD = 'published.json';
 const LOCK = 'published.lock';
+/** More than one, because several undos in a row may take back several states. */
+const EARLIER_STATES_MAX = 4;
 
 interface PublishRecord extends OldFoldersRecord {
   /** The state that was last published or tried; see `stateKey`. */
@@ -61,6 +70,8 @@ interface PublishRecord extends OldFoldersRecord {
   readonly problem: PublishProblem | null;
   /** The state that was last published. */
   readonly shown?: ShownState | undefined;
+  /** The states before `shown` that weren't taken back, newest first. Absent in earlier versions. */
+  readonly earlier?: readonly EarlierState[] | undefined;
   /** For each link that this copy has published at, its `purges`. Absent in earlier versions. */
   readonly links?: Readonly<Record<string, number>>;
   /** Without this, the published folder may have links that lead outside. */
@@ -95,8 +106,10 @@ export class LinkPublisher implements Publisher {
     return this.readRecord()?.shown?.build ?? null;
   }
 
-  hasState(): boolean {
-    return this.link.current() !== null;
+  servedState(): ReturnType<Publisher['servedState']> {
+    const [current, record] = [this.link.current(), this.readRecord()];
+    if (current === null) return null;
+    return record?.folder === current ? record.shown?.tagged : undefined;
   }
 
   get problem(): Publisher['problem'] {
@@ -145,14 +158,14 @@ export class LinkPublisher implements Publisher {
     });
   }
 
-  async aroundHook<T>(run: () => Promise<T>): Promise<T> {
+  async aroundHook<T>(run: (folder: string) => Promise<T>): Promise<T> {
     const { link } = this;
     const current = link.current();
-    if (current === null) return run();
+    if (current === null) return run(link.hookFolder());
     const folder = link.folder(current);
     const before = folder.stamps();
     // Without the record, the hook's files go aside like edits, so nothing is lost.
-    return run().finally(() => folder.noteBuilt(before).catch(asErrorAt(link)));
+    return run(link.path).finally(() => folder.noteBuilt(before).catch(asErrorAt(link)));
   }
 
   inspect(): ReturnType<Publisher['inspect']> {
@@ -178,6 +191,7 @@ export class LinkPublisher implements Publisher {
     let purges = 0;
     let to = '';
     let shown = last?.shown?.link === link.path ? last.shown : undefined;
+    let earlier = last?.earlier;
     const attempt = async (): Promise<void> => {
       await link.makeRoom();
       const damaged = await this.noteDamage(link);
@@ -186,19 +200,39 @@ export class LinkPublisher implements Publisher {
         await this.show(link, damaged, exclusive, () => formerState(work.replica, former));
       };
       if (seenKey === null) return repairFormer();
+      let tagged: string | undefined;
       const chooseNewest = (): ChosenState => {
         key = this.stateKey() ?? '';
         to = releaseSuffix(work, 'to');
         purges = work.replica.purges.all.length;
-        return this.newestState(link, shown);
+        const chosen = this.newestState(link, shown);
+        tagged = chosen.tagged;
+        return chosen;
       };
-      shown = await this.show(link, damaged, exclusive, chooseNewest).catch(
-        async (refusal: unknown) => {
-          // If this fails as well, the findings name the damage.
-          await repairFormer().catch(asErrorAt(link));
-          throw refusal;
-        },
-      );
+      const noteShown = async (state: ShownState | undefined): Promise<void> => {
+        const isOther = (each: EarlierState): boolean =>
+          each === null || each.hash !== state?.hash || each.tagged !== state.tagged;
+        const states = await exclusive(() => Promise.resolve(this.statesInForce(link, last)));
+        [shown, earlier] = [state, states.filter(isOther).slice(0, EARLIER_STATES_MAX)];
+      };
+      const newest = await this.show(link, damaged, exclusive, chooseNewest).catch(asErrorAt(link));
+      if (!(newest instanceof WnError)) return noteShown(newest);
+      const back = PASSING.includes(newest.code)
+        ? undefined
+        : await exclusive(() => Promise.resolve(this.wayBack(link, last)));
+      if (back === undefined) {
+        // If this fails as well, the findings name the damage.
+        await repairFormer().catch(asErrorAt(link));
+        throw newest;
+      }
+      const failed = await this.goBack(link, back, exclusive).catch(asErrorAt(link));
+      if (failed?.code === 'interrupted') throw failed;
+      await warnEvenIfQuiet(context, wayBackText(link, back, failed));
+      if (failed !== undefined) throw newest;
+      await noteShown(back === null ? undefined : { ...back, link: link.path });
+      // The server may have published the tag's state before it had this check.
+      if (tagged === undefined || back?.tagged !== tagged) throw newest;
+      await noteShown(await this.show(link, [], exclusive, chooseNewest));
     };
     const error = await attempt().catch(asErrorAt(link));
     if (error?.code === 'interrupted') throw error;
@@ -207,6 +241,7 @@ export class LinkPublisher implements Publisher {
       retired: last?.retired ?? {},
       purges: last?.links?.[link.path] ?? last?.purges ?? 0,
       served,
+      fallback: shown?.build == null ? undefined : earlier?.[0]?.folder,
     };
     const isPublished =
       failure === null && seenKey !== null && work.replica.purges.all.length === purges;
@@ -216,6 +251,7 @@ export class LinkPublisher implements Publisher {
       folder: link.current(),
       problem: failure && { code: failure.code, message: failure.message, hint: failure.hint },
       shown,
+      earlier,
       ...cleaned,
       links: { ...last?.links, [link.path]: cleaned.purges },
       hasCheckedLinks: isPublished || last?.hasCheckedLinks === true,
@@ -232,6 +268,50 @@ export class LinkPublisher implements Publisher {
         ),
       ).catch(rethrowIfBug);
     return failure;
+  }
+
+  /** What the record says was published, newest first, without the states that were taken back. */
+  private statesInForce(link: PublishedLink, last: PublishRecord | null): readonly EarlierState[] {
+    const { replica, followed } = this.work;
+    const { shown, folder = null, earlier = [] } = last ?? {};
+    if (shown === undefined) return link.isAtFirstFolder() ? [null] : earlier;
+    return [{ ...shown, folder }, ...earlier].filter(
+      (each) =>
+        each?.tagged === undefined || !isTakenBack(replica, followed.name, showId(each.tagged)),
+    );
+  }
+
+  /** Undefined unless the published state was taken back, and the state before it is known. */
+  private wayBack(link: PublishedLink, last: PublishRecord | null): EarlierState | undefined {
+    const { replica, followed } = this.work;
+    const [current, tagged] = [link.current(), last?.shown?.tagged];
+    // After a kill, the link may be ahead of its record.
+    const isAhead = current !== null && current !== last?.folder;
+    const id = isAhead ? link.currentHash() : tagged && showId(tagged);
+    return isTakenBack(replica, followed.name, id) ? this.statesInForce(link, last)[0] : undefined;
+  }
+
+  /** Prefers the state's old folder, which has what the hooks built, and needs no second check. */
+  private async goBack(
+    link: PublishedLink,
+    back: EarlierState,
+    exclusive: Exclusive,
+  ): Promise<void> {
+    const { replica } = this.work;
+    const current = link.current();
+    const list = (current === null ? null : link.folder(current).readList()) ?? new Map();
+    if (back === null) {
+      await this.switchTo(link, null, pathsForHooks([], list, []), exclusive);
+      return;
+    }
+    // Throws after a purge of one of its files, which the old folder may still have.
+    const choose = (): ChosenState => formerState(replica, back);
+    const { files } = await exclusive(() => Promise.resolve(choose()));
+    const name = link.names().find((each) => each === back.folder && back.link === link.path);
+    const old = name === undefined ? null : link.folder(name);
+    if (old?.readList() == null || old.findDamage(this.lastWorkMs).length > 0)
+      await this.show(link, [], exclusive, choose);
+    else await this.switchTo(link, name!, pathsForHooks(files, list, []), exclusive);
   }
 
   /** A hook that is running may change files, which is no damage. */
@@ -279,8 +359,10 @@ export class LinkPublisher implements Publisher {
     const { replica, followed } = this.work;
     const tagged = followed.name === null ? null : followed.open();
     if (tagged instanceof WnError) throw tagged;
-    if (tagged !== null)
-      return { ...withFiles(replica, tagged.state), id: tagged.id, build: followed.build };
+    if (tagged !== null) {
+      const release = { build: followed.build, tagged: findTag(replica, followed.name!)!.state.id };
+      return { ...withFiles(replica, tagged.state), id: tagged.id, ...release };
+    }
     checkChangesAreWhole(replica);
     if (!holdsConflicts(replica.config)) return withFiles(replica, currentStateOf(replica));
     const current = link.current();
@@ -293,7 +375,7 @@ export class LinkPublisher implements Publisher {
 
   private prepare(
     link: PublishedLink,
-    { state, files, id, later, build }: ChosenState,
+    { state, files, id, later, build, tagged }: ChosenState,
     damaged: readonly string[],
   ): Prepared {
     if (isDistrusted(this.work.replica.config, 'hooks.check')) {
@@ -301,12 +383,12 @@ export class LinkPublisher implements Publisher {
       throw new WnError('failed', message, { hint: repair });
     }
     const hash = hashOfFiles(files);
-    const shown = { link: link.path, hash, ...storedFormOf(state), later, build };
+    const shown = { link: link.path, hash, ...storedFormOf(state), later, build, tagged };
     const before = link.current();
     const list = before === null ? null : link.folder(before).readList();
     const paths = pathsForHooks(files, list ?? new Map(), damaged);
     if (list !== null && paths.length === 0) return { shown, draft: null, paths };
-    const draft = link.draft(showId(id ?? hash));
+    const draft = link.draft(showId(id ?? hash), hasHook(this.copy, 'check'));
     try {
       fillDraft(draft, state, files, {
         folder: link.pathOf(before ?? ''),
@@ -335,9 +417,10 @@ export class LinkPublisher implements Publisher {
     });
   }
 
+  /** Without a `name`, removes the link and the folders, from which a service may still be reading. */
   private async switchTo(
     link: PublishedLink,
-    name: string,
+    name: string | null,
     paths: readonly string[],
     exclusive: Exclusive,
   ): Promise<void> {
@@ -352,7 +435,10 @@ export class LinkPublisher implements Publisher {
       // A running hook's files would look like edits. Then the clean-up saves the edits.
       await arrivals.unlessHookRuns(saveEdits);
       await arrivals.note(paths);
-      await link.switchTo(name);
+      if (name !== null) return link.switchTo(name);
+      for (const each of await link.withdraw())
+        if (!(await this.oldFolders(link).remove(each)))
+          throw new WnError('failed', `${link.pathOf(each)} can’t be deleted`);
     };
     await exclusive(() => work.replica.transact(switchLink, work.lockTimeoutMs));
   }
@@ -397,6 +483,14 @@ export class LinkPublisher implements Publisher {
 
 function asErrorAt({ folders }: PublishedLink): (error: unknown) => WnError {
   return (error) => rethrowIfBug(toFileError(error, folders));
+}
+
+function wayBackText({ path }: PublishedLink, back: EarlierState, failed: WnError | void): string {
+  const start = `the release at ${path} was taken back`;
+  if (failed !== undefined) return `warning: ${start}, but may still be served: ${failed.message}`;
+  return back === null
+    ? `${start}, and this server has published no other, so wn has removed that link`
+    : `${start}, so that link leads to the state before it again`;
 }
 
 function notPublishedError(

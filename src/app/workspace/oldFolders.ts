@@ -16,6 +16,8 @@ export interface OldFoldersRecord {
   readonly retired: Readonly<Record<string, number>>;
   /** The last folder for which `hooks.arrived` has succeeded. Null for none, absent if unknown. */
   readonly served?: string | null | undefined;
+  /** The folder to which the link returns if the published build is taken back. */
+  readonly fallback?: string | null | undefined;
   /** The number of purges whose files are gone from all folders. */
   readonly purges: number;
 }
@@ -32,24 +34,25 @@ export class OldFolders {
   ) {}
 
   /** The newest old folder stays. So does the one that a service has loaded, until the hook succeeds. */
-  expired({ retired, served }: Omit<OldFoldersRecord, 'purges'>): readonly string[] {
+  expired({ retired, served, fallback }: Omit<OldFoldersRecord, 'purges'>): readonly string[] {
     const { isDue } = this.arrivals;
     if (isDue && served === undefined) return [];
     const limitMs = this.nowMs - KEEP_OLD_FOLDER_MS;
     return Object.entries(retired)
       .slice(0, -1)
+      .filter(([name]) => name !== fallback)
       .flatMap(([name, sinceMs]) => (sinceMs > limitMs || (isDue && name === served) ? [] : name));
   }
 
   /** Removes the old folders that no reader can need. After a purge, removes all old folders. */
   async cleanUp(record: OldFoldersRecord, isPublished: boolean): Promise<OldFoldersRecord> {
     const { link, nowMs } = this;
-    const { served } = record;
+    const { served, fallback } = record;
     const current = link.current();
     const old = link.names().filter((name) => name !== current);
     const retired = Object.fromEntries(old.map((name) => [name, record.retired[name] ?? nowMs]));
     const purges = this.work.replica.purges.all.length;
-    const expired = this.expired({ retired, served });
+    const expired = this.expired({ retired, served, fallback });
     const inUse = link.inUse(expired);
     const isPurged = purges > record.purges;
     for (const name of isPurged ? old : expired) {
@@ -59,7 +62,7 @@ export class OldFolders {
     }
     // Until a switch succeeds, the current folder still has the purged file.
     const isErased = isPublished && !(isPurged && Object.keys(retired).length > 0);
-    return { retired, served, purges: isErased ? purges : record.purges };
+    return { retired, served, fallback, purges: isErased ? purges : record.purges };
   }
 
   /** Copies the edited and the added files of a folder into the repository. */
@@ -92,7 +95,7 @@ export class OldFolders {
   }
 
   /** A service may have written into the folder after the switch. False if the folder stays. */
-  private async remove(name: string): Promise<boolean> {
+  async remove(name: string): Promise<boolean> {
     // A file with another hard link lives on in a newer folder.
     const error = await this.putEditsAside(name, { withShared: false }).catch((error: unknown) =>
       rethrowIfBug(toFileError(error, this.link.folders)),

@@ -1,6 +1,6 @@
 /** Builds a published state again, and the next one if a conflict holds some of its files back. */
 import { WnError } from '../../core/errors.js';
-import type { LogId, NodeId } from '../../core/model/ids.js';
+import { showId, type LogId, type NodeId } from '../../core/model/ids.js';
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { FolderList } from '../../node/disk/publishedFolder.js';
@@ -15,6 +15,8 @@ import {
   type StateAtMoment,
 } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
+import { movesOfTag, type TagMove } from '../../repo/tags/api.js';
+import { recordOfMove } from '../../tree/follow/moveRecord.js';
 import {
   filesOfState,
   nodesToHold,
@@ -41,9 +43,14 @@ export interface ShownState extends StoredMoment {
   readonly parts?: readonly (StoredMoment & { readonly key: string })[] | undefined;
   /** Its name in `wn deploy`. */
   readonly build?: string | null | undefined;
+  /** The id of the state that the followed tag named. */
+  readonly tagged?: string | undefined;
 }
 
-export interface ChosenState extends Pick<ShownState, 'build'> {
+/** A state that was published earlier, with its folder. Null stands for the time before the first one. */
+export type EarlierState = (ShownState & { readonly folder: string | null }) | null;
+
+export interface ChosenState extends Pick<ShownState, 'build' | 'tagged'> {
   readonly state: StateAtMoment;
   readonly files: readonly StateFile[];
   /** The hash of a tag, which then is in the folder's name. */
@@ -65,10 +72,25 @@ export function storedFormOf(state: StateAtMoment): StoredMoment & Pick<ShownSta
 
 /** Throws if a purge, a revocation or a restore has changed that part of the history. */
 export function formerState(replica: Replica, shown: ShownState): ChosenState {
-  const { later, hash, build } = shown;
+  const { later, hash, build, tagged } = shown;
   const former = isInHistory(replica, shown) && withFiles(replica, stateOf(replica, shown, later));
-  if (former && hashOfFiles(former.files) === hash) return { ...former, later, build };
+  if (former && hashOfFiles(former.files) === hash) return { ...former, later, build, tagged };
   throw new WnError('not_found', 'the published state isn’t in the history any more');
+}
+
+/**
+ * True if the tag has last left this state by a move back of `wn deploy`: after a failure, or in an undo.
+ * That move needn't be the newest, since a server may miss moves. `id` may be the start of a printed id.
+ */
+export function isTakenBack(replica: Replica, tag: string | null, id: string | undefined): boolean {
+  if (tag === null || id === undefined) return false;
+  let next: TagMove | undefined;
+  for (const move of movesOfTag(replica, tag)) {
+    if (move.state !== null && showId(move.state.id).startsWith(id))
+      return recordOfMove(replica, next)?.step === 'return';
+    next = move;
+  }
+  return false;
 }
 
 /**

@@ -36,6 +36,8 @@ import { withOpenFile } from './readFile.js';
 const HASH_CHARS = 10;
 /** A running number, and the beginning of the state's hash. Other names are the user's, and stay. */
 const FOLDER_NAME = new RegExp(`^\\d{6,}-[0-9a-z]{${HASH_CHARS}}$`);
+/** Has no files. Its number is below all others, which tells `wn-nginx` that the server has gone back. */
+const EMPTY_FOLDER = `000000-${'0'.repeat(HASH_CHARS)}`;
 const UNFINISHED_ENDING = '.new';
 const FSYNCS_AT_ONCE = 16;
 
@@ -53,6 +55,22 @@ export class PublishedLink {
     const name = basename(target);
     const isOurs = FOLDER_NAME.test(name) && target === join(basename(this.folders), name);
     return isOurs && fs.existsSync(this.pathOf(name)) ? name : null;
+  }
+
+  /** The beginning of the hash that `draft` got for the link's folder. */
+  currentHash(): string | undefined {
+    return this.current()?.slice(-HASH_CHARS);
+  }
+
+  /** True if the link has never led to another folder. */
+  isAtFirstFolder(): boolean {
+    return parseInt(this.current() ?? '') === 1;
+  }
+
+  /** The link, or the empty folder if `withdraw` has removed the link and only that folder is left. */
+  hookFolder(): string {
+    const isWithdrawn = this.current() === null && this.names().at(-1) === EMPTY_FOLDER;
+    return isWithdrawn ? this.pathOf(EMPTY_FOLDER) : this.path;
   }
 
   pathOf(name: string): string {
@@ -92,13 +110,14 @@ export class PublishedLink {
     this.removeLeftovers();
   }
 
-  draft(hash: string): DraftFolder {
+  /** `isChecked`: a user's command will run in the folder before it is sealed. */
+  draft(hash: string, isChecked = false): DraftFolder {
     // If the link's folder was deleted, a draft with its name would be published unchecked.
     const taken = [...this.entries(), basename(this.target())];
     const numbers = taken.flatMap((name) => (FOLDER_NAME.test(name) ? parseInt(name) : []));
     const number = Math.max(0, ...numbers) + 1;
     const name = `${String(number).padStart(6, '0')}-${hash.slice(0, HASH_CHARS)}`;
-    return new DraftFolder(name, this.pathOf(name));
+    return new DraftFolder(name, this.pathOf(name), isChecked);
   }
 
   async switchTo(name: string): Promise<void> {
@@ -107,6 +126,16 @@ export class PublishedLink {
     fs.symlinkSync(join(basename(this.folders), name), temp, 'dir');
     fs.renameSync(temp, this.path);
     await fsyncFolder(dirname(this.path));
+  }
+
+  /** Removes the link, and makes an empty folder for the hook. Returns the folders with files. */
+  async withdraw(): Promise<readonly string[]> {
+    this.checkPlace();
+    fs.mkdirSync(this.pathOf(EMPTY_FOLDER), { recursive: true });
+    await fsyncFolder(this.folders);
+    if (this.current() !== null) fs.unlinkSync(this.path);
+    await fsyncFolder(dirname(this.path));
+    return this.names().filter((name) => name !== EMPTY_FOLDER);
   }
 
   /** Those of these folders in which a process has a file open, or its current folder. */
@@ -153,10 +182,13 @@ export class DraftFolder {
   private readonly list = new Map<string, ListedPath>();
   private readonly folders = [''];
   private readonly written: string[] = [];
+  /** The files that `seal` replaces with hard links. */
+  private readonly copies = new Map<string, { readonly source: string; readonly stamp: string }>();
 
   constructor(
     readonly name: string,
     readonly path: string,
+    private readonly isChecked: boolean,
   ) {
     fs.writeFileSync(path + UNFINISHED_ENDING, '');
     fsyncFolderSync(dirname(path));
@@ -186,13 +218,22 @@ export class DraftFolder {
     this.written.push(path);
   }
 
-  /** Adds a hard link to the file in another folder. False if it was edited, or the disk has no links. */
+  /**
+   * Adds a hard link to the file in another folder. False if it was edited, or the disk has no links.
+   * A check gets a copy, because a write through a hard link would change the published file, too.
+   */
   shareFile(path: string, folder: string, { version, stamp }: ListedPath): boolean {
     const source = join(folder, path);
     if (version === undefined || stamp !== stampAt(source)) return false;
-    const link = (): true => (fs.linkSync(source, join(this.path, path)), true);
-    if (ignoringSystemErrors(link) !== true) return false;
-    this.list.set(path, { version, stamp });
+    const file = join(this.path, path);
+    if (this.isChecked) {
+      const { atimeMs, mtimeMs } = fs.statSync(source);
+      fs.copyFileSync(source, file, fs.constants.COPYFILE_FICLONE);
+      // What the check builds may record this time, as Python's bytecode does.
+      fs.utimesSync(file, atimeMs / 1_000, mtimeMs / 1_000);
+      this.copies.set(path, { source, stamp });
+    } else if (ignoringSystemErrors(() => (fs.linkSync(source, file), true)) !== true) return false;
+    this.list.set(path, { version, stamp: this.isChecked ? stampAt(file) : stamp });
     return true;
   }
 
@@ -206,6 +247,7 @@ export class DraftFolder {
   }
 
   async seal(): Promise<void> {
+    this.shareCopies();
     await mapConcurrent(FSYNCS_AT_ONCE, this.written, async (path) => {
       const fd = fs.openSync(join(this.path, path), SYSTEM.files.hasModes ? 'r' : 'r+');
       await fsyncData(fd).finally(() => fs.closeSync(fd));
@@ -219,6 +261,23 @@ export class DraftFolder {
     await folder.writeList(this.list);
     fs.unlinkSync(this.path + UNFINISHED_ENDING);
     await fsyncFolder(dirname(this.path));
+  }
+
+  /** A copy stays if somebody has edited its source meanwhile, or the disk has no links. */
+  private shareCopies(): void {
+    const temp = join(dirname(this.path), `${TEMP_PREFIX}file`);
+    for (const [path, { source, stamp }] of this.copies) {
+      const share = (): true => {
+        fs.rmSync(temp, { force: true });
+        fs.linkSync(source, temp);
+        fs.renameSync(temp, join(this.path, path));
+        return true;
+      };
+      if (stamp === stampAt(source) && ignoringSystemErrors(share) === true)
+        this.list.set(path, { ...this.list.get(path), stamp });
+      else this.written.push(path);
+    }
+    fs.rmSync(temp, { force: true });
   }
 }
 

@@ -103,6 +103,42 @@ describe('deploy/nginx/wn-nginx', () => {
       ),
     ));
 
+  for (const hadState of [false, true])
+    it(`stops serving a failed first release, and still starts, ${hadState ? 'after a state without a site' : 'on a new server'}`, async () => {
+      const name = hadState ? 'old' : 'new';
+      const run = (script: string) => web.run(`cd ${name}; ${script}`);
+      writeSite(join(web.home, name, 'dist'), 'failed');
+      await run(`mkdir desk; cd desk; echo notes > notes.md; wn init --no-recovery-key
+        wn commit -m start; wn tag live; wn clone . ../web --as web --act read
+        cd ../web; wn config receive.tag live; wn sync`);
+      await run(guideLines('hooks.arrived').split('\n')[0]!);
+      const link = `wn -C web config publish.link /srv/${name}`;
+      if (hadState) await run(link);
+      await run(`wn -C web config hooks.check '${HOOK} check site'
+        wn -C web config hooks.arrived '${HOOK} reload site'; ${link} || true`);
+      const test = `wn -C ../web sync > ../synced 2>&1; touch ../tested; until [ -e ../seen ]; do sleep 0.1; done; false`;
+      const deployed = web.attempt(
+        `cd ${name}/desk; wn deploy ../dist --to site --build 1 --wait 0 --test '${test}'`,
+      );
+      assert.doesNotMatch(
+        await run('until [ -e tested ]; do sleep 0.1; done; cat synced'),
+        /^wn: /m,
+      );
+      await serves('failed');
+      await run('touch seen');
+      assert.equal((await deployed).exit, 3);
+      const { exit, stderr } = await web.attempt(`${COMPANY}; wn -C ${name}/web sync`);
+      assert.equal(exit, hadState ? 0 : 3, stderr);
+      assert.deepEqual(settings(), [['site.conf', '\n']]);
+      assert.equal(await run(`ls /srv/${name}/ 2>/dev/null || true`), hadState ? 'notes.md\n' : '');
+      assert.doesNotMatch((await web.attempt(`wn -C ${name}/web status`)).stdout, /hooks.arrived/);
+      // Debian's default site answers again.
+      const isDefault = `curl -s -H 'Host: site.example' 127.0.0.1 | grep -q 'Welcome to nginx'`;
+      await web.run(`until ${isDefault}; do sleep 0.1; done`);
+      await stopNginx();
+      await web.run(`nginx; ${isDefault}`);
+    });
+
   it('serves a site beside the default one', async () => {
     writeSite(join(web.home, 'desk'), 'v1');
     await web.run(
@@ -141,6 +177,17 @@ describe('deploy/nginx/wn-nginx', () => {
     assert.deepEqual(settings(), before);
     await serves('v2');
     await web.run(`rm -r /srv/live.states/both/conf; ${HOOK} check /srv/live.states/both/blog`);
+  });
+
+  it('keeps its site for a newer state without one, and for the way back of another link', async () => {
+    const before = settings();
+    for (const folder of ['live.states/000099-0123456789', 'new.states/000000-0000000000']) {
+      const { exit, stderr } = await web.attempt(
+        `mkdir -p /srv/${folder}; ${HOOK} reload /srv/${folder}`,
+      );
+      assert.deepEqual([exit, settings()], [1, before]);
+      assert.match(stderr, /has no folder conf/);
+    }
   });
 
   it('serves a site below a folder, with spaces in its path', async () => {
