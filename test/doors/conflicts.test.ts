@@ -81,6 +81,7 @@ const KINDS: Record<string, Kind> = {
         writeAll(ann, asText('new') + added);
         await ann.ok('commit');
         await ben.ok('sync');
+        for (const path of PATHS) ben.write(`.${path}.swp`, '');
       }
       writeAll(ben, asText('lost'));
       assert.equal((await ben.run('commit', '-m', 'deals')).exit, 3);
@@ -198,7 +199,7 @@ describe('a lost race', () => {
         PATHS.slice(0, 3).map((path) => valuesIn(ben.read(path))),
         ['lost won', 'won', 'lost'],
       );
-      assert.doesNotMatch(ben.read('WN-CONFLICTS.md'), /deal[01]\.md/);
+      assert.doesNotMatch(ben.read('WN-CONFLICTS.md'), /## deal[01]\.md/);
     }));
 });
 

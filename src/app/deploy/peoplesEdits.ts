@@ -70,7 +70,7 @@ export function findPeoplesEdits(
   paths: readonly string[],
   isOwnBuild: (path: string) => boolean,
 ): PeoplesEdits {
-  const history = new BuildHistory(replica, tagged, present);
+  const history = new ReleaseCommits(replica, tagged, present);
   const [taken, kept, merges] = [[] as PathChange[], [] as PathChange[], [] as PendingMerge[]];
   const built: string[] = [];
   for (const change of paths.length === 0 ? [] : changedPaths(tagged, present, paths)) {
@@ -121,7 +121,7 @@ interface MarkedCommit {
 }
 
 /** Tells the commits of `wn deploy` from people's, between a tag's state and a later one. */
-export class BuildHistory {
+export class ReleaseCommits {
   private readonly marks = new Map<string, ReleaseMark | undefined>();
   private readonly states = new Map<string, StateAtMoment>();
 

@@ -26,7 +26,7 @@ import {
 import {
   committedVersions,
   SecretCheck,
-  type EarlierVersion,
+  type VersionOfNode,
   type FoundSecret,
 } from './secretCheck.js';
 import { heldPath, type HeldPath } from '../paths/holds.js';
@@ -80,7 +80,7 @@ export class ScanSecrets {
     const isUnchanged = entries.some(({ hash }) => hash === item.hash);
     if (isUnchanged && (item.hash === this.entryAt(path)?.hash || !hasSecretName(path)))
       return null;
-    const earlier = (): readonly EarlierVersion[] =>
+    const earlier = (): readonly VersionOfNode[] =>
       entries.flatMap((each) => this.versionsOf(each));
     const isRead = entries.length > 0 || item.isLeftToCommit !== true;
     try {
@@ -126,7 +126,7 @@ export class ScanSecrets {
   }
 
   /** Also the version that was on disk: a colleague may have removed a secret that is still there. */
-  private versionsOf(entry: TreeEntry): readonly EarlierVersion[] {
+  private versionsOf(entry: TreeEntry): readonly VersionOfNode[] {
     const { folder } = this;
     if (folder.state === undefined) return [];
     const pieces = (): readonly Uint8Array[] => [utf8(textOfEntry(folder.replica, entry) ?? '')];

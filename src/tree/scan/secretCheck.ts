@@ -29,12 +29,12 @@ export interface FoundSecret {
   readonly looksLike: string;
 }
 
-export interface EarlierVersion extends CheckedFile {
+export interface VersionOfNode extends CheckedFile {
   readonly node: NodeId;
 }
 
 /** Gives the committed versions of a file. It is called only if the new version has a secret. */
-export type EarlierVersions = () => readonly EarlierVersion[];
+export type EarlierVersions = () => readonly VersionOfNode[];
 
 const NO_VERSIONS: EarlierVersions = () => [];
 
@@ -44,12 +44,12 @@ const SEARCHED_BYTES_MAX = 16 * 2 ** 20;
 
 /** A secret that the history has, with a file that has it. */
 interface CommittedSecret extends LikelySecret {
-  readonly file: EarlierVersion;
+  readonly file: VersionOfNode;
 }
 
 /** A version that is damaged, or hasn't arrived, has none. */
 function secretsOfVersions(
-  versions: readonly EarlierVersion[],
+  versions: readonly VersionOfNode[],
   isPrivate?: boolean,
 ): readonly CommittedSecret[] {
   return versions.flatMap((version) => {
@@ -95,7 +95,7 @@ function isOwnSecret(replica: Replica, { file, text }: CommittedSecret): boolean
 export function committedVersions(
   state: FoldedState,
   { node, path }: { readonly node: NodeId; readonly path: string },
-): readonly EarlierVersion[] {
+): readonly VersionOfNode[] {
   const shown = orNull(() => renderNode(state, node, path));
   return shown?.type === 'file' ? [{ node, path, pieces: () => shown.pieces() }] : [];
 }

@@ -277,7 +277,7 @@ describe('a file with an old number', () => {
       await site.draw(site.job, 'build+=20');
       const hint = async () => (await desk.run('commit', '--strong')).failure?.hint ?? '';
       for (const said of [await hint(), await hint()]) {
-        assert.match(said, /to put them back: wn conflicts counters.md --stale-save restore/);
+        assert.match(said, /to restore the lines: wn conflicts counters.md --stale-save restore/);
         assert.doesNotMatch(said, /--force/);
       }
       await desk.ok('conflicts', 'counters.md', '--stale-save', 'restore');
