@@ -10,12 +10,15 @@ import { HOLDS, type HeldPath, type HoldReason } from '../paths/holds.js';
 import { matchesPathFilter } from '../paths/names.js';
 import { compareWithDisk } from '../write/onDisk.js';
 import type { TrackedFolder } from '../write/plan.js';
+import type { NodeId } from '../../core/model/ids.js';
 
 const RECORD_PATH = 'tree/holds.json';
 
 /** All times are those of runs, on the wall clock. */
 export interface RecordedHold {
   readonly path: string;
+  /** Present for a committed file, whose hold follows a colleague's rename. */
+  readonly node?: NodeId | undefined;
   readonly reason: HoldReason;
   /** Why the path is held, without a hint. */
   readonly message: string;
@@ -43,7 +46,11 @@ export function readHoldRecord(storage: Storage): readonly RecordedHold[] {
 
 /** Without the paths that are as committed again. It needs no scan, so `wn up` can poll it. */
 export function lastingHolds({ replica, dir, state }: TrackedFolder): readonly RecordedHold[] {
-  return readHoldRecord(replica.ports.storage).filter(({ path, reason }) => {
+  const holds = readHoldRecord(replica.ports.storage).map((hold) => ({
+    ...hold,
+    path: (hold.node && state.entryOf(hold.node)?.path) ?? hold.path,
+  }));
+  return holds.filter(({ path, reason }) => {
     const entry = state.entries.get(path);
     // A path that can't be examined, as on a disk that is away, is still held.
     if (entry === undefined) return orNull(() => dir.stat(path) === null) !== true;
@@ -89,6 +96,7 @@ export class HoldsOfRun {
       const [{ reason }, before, stamp] = [held, this.earlier.get(path), this.stampOf(path)];
       const hold = {
         path,
+        node: this.places.state.entries.get(path)?.node,
         reason,
         message: printText(adviceOf(held.why).message),
         runMs: before?.runMs ?? nowMs,
