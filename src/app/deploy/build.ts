@@ -9,7 +9,6 @@ import type { Value } from '../../crdt/value.js';
 import { pathInside, realPathOrNull, resolveTyped } from '../../node/disk/nativePaths.js';
 import { letsOnlyGroupRead } from '../../node/workDir/fileModes.js';
 import { encodeBlobRef } from '../../repo/blobs/api.js';
-import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   blobAt,
@@ -28,15 +27,15 @@ import { GOOGLE_KEY } from '../../core/text/secretPatterns.js';
 import { secretsIn } from '../../tree/scan/fileSecrets.js';
 import { SecretCheck } from '../../tree/scan/secretCheck.js';
 import { isSideFile } from '../../tree/scan/temporaryNames.js';
-import { unsyncedTest } from '../../tree/scan/unsynced.js';
 import { readCopyUmask } from '../../tree/snapshot/copyUmask.js';
-import { readFileBytes } from '../../tree/text/fileBytes.js';
-import { fileHash, renderNode } from '../../tree/text/renderFile.js';
+import { readFileBytes, type FileBytes } from '../../tree/text/fileBytes.js';
+import { fileHash } from '../../tree/text/renderFile.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { openFolder } from '../workspace/openFolder.js';
 import type { Repository } from '../workspace/repository.js';
 import { NO_PROGRESS } from '../../core/progress.js';
+import type { BuildOutline } from './buildOutline.js';
 
 const PATHS_NAMED_MAX = 5;
 const SHUT_BY_LIST = 'an access list shuts an account out';
@@ -50,7 +49,7 @@ export interface BuildSource {
   readonly secrets: readonly string[];
 }
 
-export class Build {
+export class Build implements BuildOutline {
   /** By their paths in the workspace. A folder comes before its entries. */
   readonly files: ExactFiles;
   private readonly disk: WorkDir;
@@ -103,27 +102,24 @@ export class Build {
     this.refuseRestricted(found, secrets);
   }
 
-  /** Servers obey the `.wnignore` files of the release, and those of the build. Throws `invalid`. */
-  refuseIgnored(release: FoldedState): void {
-    const { folder } = this.source;
-    const readRules = (path: string): string | undefined => {
-      if (matchesPathFilter(path, [folder]))
-        return this.files.has(path) ? fromUtf8(this.disk.read(this.inBuild(path))!) : undefined;
-      const entry = release.view.entry(path);
-      const shown = entry && renderNode(release, entry.node, path);
-      const bytes = shown?.type === 'file' ? shown.read() : null;
-      return bytes === null ? undefined : fromUtf8(bytes);
-    };
-    const isIgnored = unsyncedTest(this.disk, readRules);
-    const ignored = [...this.files].flatMap(([path, { type }]) =>
-      type !== 'folder' && isIgnored({ path, type }) ? path : [],
-    );
-    if (ignored.length === 0) return;
-    const names = firstFew(ignored, PATHS_NAMED_MAX);
-    throw new WnError('invalid', `servers wouldn’t write what a .wnignore names: ${names}`, {
-      safe: 'nothing was changed',
-      hint: 'take those files out of the build; or take their rule out of .wnignore, commit that, and name that file with --with',
-    });
+  rulesAt(path: string): string {
+    return fromUtf8(this.disk.read(this.inBuild(path))!);
+  }
+
+  rulesIgnoreCase(): boolean {
+    return this.disk.rulesIgnoreCase();
+  }
+
+  /** A file's bytes, or a link's target. Reads again, since the job may have waited minutes for its turn. */
+  contentAt(released: string): FileBytes | string {
+    const [path, { type, hash }] = [this.inBuild(released), this.files.get(released)!];
+    const content =
+      type === 'symlink'
+        ? this.disk.readLink(path)
+        : readFileBytes(this.disk, path, this.disk.stat(path)?.size ?? 0);
+    const found = typeof content === 'string' ? fileHash(utf8(content)) : content?.hash;
+    if (content === null || found !== hash) throw this.changed(path);
+    return content;
   }
 
   /** Names what is shipped, but may be a mistake. */
@@ -181,7 +177,7 @@ export class Build {
     const kinds = [...new Set(found.flat().map((secret) => secret.kind))];
     if (kinds.length > 0) secrets.set(path, kinds);
     const { hash } = file;
-    const store = (replica: Replica): Promise<Value> => this.store(replica, path, size, hash);
+    const store = (replica: Replica): Promise<Value> => this.store(replica, path);
     return { type: kind, hash, isExecutable: executable, isPrivate, store };
   }
 
@@ -193,19 +189,18 @@ export class Build {
       throw this.refusal(path, `it is a link that ${how} out of the build`);
     }
     const hash = fileHash(utf8(target));
-    const store = (): Promise<Value> => Promise.resolve(target);
+    const store = (replica: Replica): Promise<Value> => this.store(replica, path);
     return { type: 'symlink', hash, isExecutable: false, isPrivate: false, store };
   }
 
-  /** Reads the file again, since the job may have waited minutes for its turn. */
-  private async store(replica: Replica, path: string, size: number, hash: string): Promise<Value> {
-    const file = readFileBytes(this.disk, path, size);
-    if (file?.hash !== hash) throw this.changed(path);
+  private async store(replica: Replica, path: string): Promise<Value> {
     const released = joinPath(this.source.folder, path);
+    const file = this.contentAt(released);
+    if (typeof file === 'string') return file;
     if (file.bytes !== null) return storeExactContent(replica, released, file.bytes);
     const earlier = blobAt(replica, released);
     return encodeBlobRef(
-      await replica.blobs.store(file.pieces(), size, NO_PROGRESS, earlier),
+      await replica.blobs.store(file.pieces(), file.size, NO_PROGRESS, earlier),
     ) as Value;
   }
 

@@ -6,7 +6,7 @@ import type { StoredMoment } from '../../repo/tags/api.js';
 import { foldersOfRelease, type ReleasedPaths } from '../../tree/follow/moveRecord.js';
 import { changedPaths, changesFile, type PathChange } from '../../tree/history/changedPaths.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { PATHS_NAMED_MAX, type Deployment } from './deployment.js';
+import { PATHS_NAMED_MAX, type Planner } from './planner.js';
 import { UnnamedPathsError } from './mix.js';
 import { labelOfRelease } from './releases.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -19,12 +19,8 @@ const STAGES = ['alpha', 'beta', 'rc', ''];
 const isDotted = (name: string): boolean => VERSION.exec(name)?.[1]!.includes('.') === true;
 
 /** Projects may share a counter, so only the builds of one folder have an order. */
-export async function refuseOvertaken(
-  deployment: Deployment,
-  name: string,
-  folder: string,
-): Promise<void> {
-  const { releases } = deployment;
+export function refuseOvertaken(planner: Planner, name: string, folder: string): void {
+  const { releases } = planner;
   const { production } = releases;
   const last = releases.lastGoodIn(folder)?.build ?? null;
   if (last === null || last === name) return;
@@ -32,7 +28,7 @@ export async function refuseOvertaken(
   const dotted = isDotted(name) && releases.goodIn(folder).find(({ build }) => isDotted(build!));
   const newest = dotted ? dotted.build! : last;
   if (![name, newest].every((each) => VERSION.test(each))) {
-    return deployment.report(
+    return planner.report(
       `${production} has build ${newest}; wn compares only numbers, so it hasn’t checked that ${name} is newer`,
     );
   }
@@ -67,7 +63,7 @@ function compareNumbers(one: string, other: string): number {
 
 /** For a build that has passed before. `taken` is what it would change in production. */
 export function refuseLateApproval(
-  { releases, replica }: Deployment,
+  { releases, replica }: Planner,
   name: string,
   passedAt: bigint,
   taken: readonly PathChange[],
@@ -95,7 +91,7 @@ export function refuseLateApproval(
 
 /** An undo leaves the files of `--with` edited in the workspace, so the next build would ship them again. */
 export function refuseUndoneVersions(
-  { releases, replica }: Deployment,
+  { releases, replica }: Planner,
   release: ReleasedPaths,
   source: StoredMoment,
   taken: readonly PathChange[],

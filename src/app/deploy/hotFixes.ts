@@ -5,7 +5,7 @@ import { say } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { differingPaths, type ExactFiles } from '../../tree/commit/exactFiles.js';
 import { foldersOfRelease, NO_FOLDER } from '../../tree/follow/moveRecord.js';
-import { PATHS_NAMED_MAX, type Deployment } from './deployment.js';
+import { PATHS_NAMED_MAX, type Planner } from './planner.js';
 import type { ReleaseInForce, Releases, GoodRelease } from './releases.js';
 import { ownFilesOf } from './nestedFolders.js';
 
@@ -13,18 +13,18 @@ import { ownFilesOf } from './nestedFolders.js';
  * Throws `conflict` if the build has a file as it was before a hot fix. Warns of any other version,
  * which may well contain the fix.
  */
-export async function refuseLostHotFix(
-  deployment: Deployment,
+export function refuseLostHotFix(
+  planner: Planner,
   name: string,
   folder: string,
   files: ExactFiles,
   keeps: readonly string[] | undefined,
-): Promise<void> {
+): void {
   const built = ownFilesOf(files, keeps);
   const filesOf = ({ move }: GoodRelease): ExactFiles =>
-    ownFilesOf(deployment.filesOf(move.state, folder), keeps);
-  for (const stage of deployment.releases.productions()) {
-    const fixes = hotFixesIn(stage, folder, deployment.releases.production);
+    ownFilesOf(planner.filesOf(move.state, folder), keeps);
+  for (const stage of planner.releases.productions()) {
+    const fixes = hotFixesIn(stage, folder, planner.releases.production);
     if (fixes.length === 0) continue;
     const replaced = new Set(differingPaths(filesOf(stage.lastGood()!), built));
     for (const fix of fixes) {
@@ -42,7 +42,7 @@ export async function refuseLostHotFix(
       const lost = record!.with?.includes('') ? [] : paths.filter(isLost);
       if (lost.length > 0) throw lostFixError(name, build!, stage.production, lost);
       if (paths.length > 0)
-        await deployment.warn(
+        planner.warn(
           `build ${name} replaces what the hot fix ${build!} has changed: ${firstFew(paths, PATHS_NAMED_MAX)}`,
         );
     }

@@ -3,12 +3,23 @@ import { WnError } from '../../core/errors.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { keyOfPath, type StateAtMoment, isAtOrIn } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { partKeysOf, withPathsOf, type StoredMoment, type TagState } from '../../repo/tags/api.js';
+import {
+  partKeysOf,
+  withPathsOf,
+  type StoredMoment,
+  type TagState,
+  TAG_STATE_CODEC,
+} from '../../repo/tags/api.js';
 import { changedPaths, type PathChange } from '../../tree/history/changedPaths.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { hashOfFiles, openState } from '../../tree/text/taggedFiles.js';
+import { hashOfFiles, openState, openTag } from '../../tree/text/taggedFiles.js';
 import { isNewLockFile } from '../history/unreleased.js';
 import { keysOfRelease, type ReleasedPaths } from '../../tree/follow/moveRecord.js';
+import { RecentCache } from '../../core/collections.js';
+import { hashHex } from '../../core/model/crypto.js';
+import { encodeCanonical } from '../../core/encoding/canonical.js';
+import { showId } from '../../core/model/ids.js';
+import { shortStateId } from '../../core/text/tagName.js';
 
 /** The paths that come from another state, by their keys. The longest key at or above a path decides. */
 export interface ReleaseScope {
@@ -51,9 +62,32 @@ export class UnnamedPathsError extends WnError {
   }
 }
 
+/** The states whose ids a copy has computed. One release asks for each several times. */
+const checkedStates = new WeakMap<Replica, RecentCache<string, true>>();
+
+function noteChecked(replica: Replica, state: TagState, check?: () => void): void {
+  const known = checkedStates.getOrInsertComputed(replica, () => new RecentCache(16));
+  const key = hashHex('wn/file/1', encodeCanonical(TAG_STATE_CODEC.encode(state)));
+  if (known.get(key) === undefined) check?.();
+  known.set(key, true);
+}
+
 /** Computes the files as a server will. */
 export function withId(replica: Replica, stored: StoredMoment): TagState {
-  return { ...stored, id: hashOfFiles(openState(replica, stored)) };
+  const state = { ...stored, id: hashOfFiles(openState(replica, stored)) };
+  noteChecked(replica, state);
+  return state;
+}
+
+/**
+ * A job without a copy checks a state's id, and signs its moments unseen. Servers refuse moments with other
+ * files. So must each release that builds on them, or it would sign those files. Throws `invalid`.
+ */
+export function requireSignedFiles(replica: Replica, state: StoredMoment | TagState): void {
+  if ('id' in state)
+    noteChecked(replica, state, () =>
+      openTag(replica, { name: shortStateId(showId(state.id)), state }),
+    );
 }
 
 /** `base`, with the paths of `scope` as `source` has them. Throws `conflict` for a move into those. */
@@ -64,10 +98,12 @@ export function mixStates(
   scope: ReleaseScope,
 ): MixedState {
   const { keys, keeps } = scope;
+  requireSignedFiles(replica, source);
   const from = openState(replica, base);
   const changes = changedPaths(from, openState(replica, source));
   if (keys.includes('') && keeps.length === 0)
     return { stored: source, taken: changes, leftOut: [] };
+  requireSignedFiles(replica, base);
   const cuts = [...new Set([...partKeysOf(base), ...partKeysOf(source), ...keys, ...keeps])].sort();
   const [taken, leftOut] = [[] as PathChange[], [] as PathChange[]];
   const differing = new Set<string>();

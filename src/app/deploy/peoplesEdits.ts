@@ -37,9 +37,8 @@ import { changedPaths, changesFile, type PathChange } from '../../tree/history/c
 import { isBelowAnyFolder, matchesPathFilter } from '../../tree/paths/names.js';
 import { fileHash, renderNode } from '../../tree/text/renderFile.js';
 import { fileFactsOf, type FileFacts } from '../../tree/text/taggedFiles.js';
-import { fetchBlobsOrThrow } from '../remotes/oldVersions.js';
 import type { ViewEntry } from '../../repo/view.js';
-import type { Deployment } from './deployment.js';
+import type { Planner, Planning } from './planner.js';
 import type { ReleaseScope } from './mix.js';
 
 /** A path in one state. */
@@ -192,19 +191,18 @@ function frontierAt(state: StateAtMoment, path: string): Frontier {
 }
 
 /** The tag's files with people's edits. Throws `conflict` if the edits don't apply cleanly. */
-export async function applyEdits(
-  deployment: Deployment,
+export function* applyEdits(
+  planner: Planner,
   merges: readonly PendingMerge[],
-): Promise<ExactFiles> {
-  const { context, repository } = deployment.group;
+): Planning<ExactFiles> {
   const blobs = merges
     .flatMap(({ versions }) => versions)
     .flatMap(({ state, entry }) => (entry && state.view.blobOf(entry.node)) ?? []);
-  await fetchBlobsOrThrow(context, repository, blobs);
+  if (blobs.length > 0) yield { step: 'fetch', blobs };
   return new Map(
     merges.map((merge) => {
       const file = mergedFile(merge);
-      if (file === null) throw notApplicable(merge, deployment.releases.production);
+      if (file === null) throw notApplicable(merge, planner.releases.production);
       return [merge.path, file];
     }),
   );

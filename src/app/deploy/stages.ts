@@ -10,7 +10,7 @@ import {
   type ReleaseRecord,
 } from '../../tree/follow/moveRecord.js';
 import { namesInProse } from '../results/inWords.js';
-import type { Deployment } from './deployment.js';
+import type { Planner } from './planner.js';
 import { mixStates, isInScope, joinScopes, scopeOf } from './mix.js';
 import { isOfBuild, type BuildMove, type BuildName, type Releases } from './releases.js';
 import { keyOfPath } from '../../repo/past/api.js';
@@ -22,8 +22,8 @@ import { replacesFolder } from './nestedFolders.js';
  * Production's last good state, with the hot fixes that a later stage has had since. Without those, a
  * canary would test each later build beside other files than the servers have. Null for a first release.
  */
-export async function baseOfRelease(deployment: Deployment): Promise<StoredMoment | null> {
-  const { replica, releases } = deployment;
+export function baseOfRelease(planner: Planner): StoredMoment | null {
+  const { replica, releases } = planner;
   const good = releases.lastGood();
   if (good === null) return null;
   let base: StoredMoment = good.move.state;
@@ -35,7 +35,7 @@ export async function baseOfRelease(deployment: Deployment): Promise<StoredMomen
     if (keys.length === 0) continue;
     base = mixStates(replica, base, later.lastGood()!.move.state, { keys, keeps }).stored;
     const builds = namesInProse(fixes.map(({ build }) => `build ${build}`).reverse());
-    await deployment.report(`${releases.production} also gets ${builds} from ${later.production}`);
+    planner.report(`${releases.production} also gets ${builds} from ${later.production}`);
   }
   return base;
 }
@@ -105,13 +105,13 @@ function sharesFolder(one: ReleaseRecord, other: ReleaseRecord): boolean {
  * wait on that tag. A hot fix doesn't enter their folders, because it was made for production's files.
  */
 export function stateOfStage(
-  deployment: Deployment,
+  planner: Planner,
   tag: string,
   state: StoredMoment,
   release: ReleaseRecord,
 ): { readonly stored: StoredMoment; readonly waiting: readonly ReleaseRecord[] } {
-  const { replica, releases } = deployment;
-  const [own, named] = [deployment.goodOf(tag), scopeOf(release)];
+  const { replica, releases } = planner;
+  const [own, named] = [planner.goodOf(tag), scopeOf(release)];
   if (tag === releases.production || own === null || named.keys.includes(''))
     return { stored: state, waiting: [] };
   const builds = waitingBuilds(releases.of(tag), releases).flatMap((record) => {

@@ -1,5 +1,5 @@
-/** Takes a release back, by what the history says. So it works on any machine, and any number of times. */
-import { rethrowIfBug, WnError } from '../../core/errors.js';
+/** Plans an undo by what the history says. So an undo works on any machine, and any number of times. */
+import { WnError, orNull } from '../../core/errors.js';
 import { corrected, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
 import { joinTexts, say } from '../../core/phrase.js';
@@ -10,13 +10,12 @@ import {
   foldersOfRelease,
   keysOfRelease,
   NO_FOLDER,
+  messageWithRecord,
 } from '../../tree/follow/moveRecord.js';
 import { changedPaths, changesFile } from '../../tree/history/changedPaths.js';
-import { capForTags } from '../history/moveTag.js';
 import { deviceLabel } from '../results/authorship.js';
-import type { Context } from '../workspace/context.js';
-import type { Repository } from '../workspace/repository.js';
-import { Deployment, type DeployOptions, type DeployResult } from './deployment.js';
+import type { Planner, SourcedMove } from './planner.js';
+import { foldersToReturn, leftoversOf, moveBack, type ReturnPlan } from './returns.js';
 import { mixStates, withId, isInScope, type ReleaseScope } from './mix.js';
 import {
   isOfBuild,
@@ -34,98 +33,82 @@ import { nestedFolders } from './nestedFolders.js';
 const BUILDS_LISTED_MAX = 5;
 
 /** Throws `not_found` for an unknown build, and `conflict` if a later move keeps the build on a tag. */
-export function undoBuild(
-  context: Context,
-  repository: Repository,
-  build: BuildName,
-  options: DeployOptions,
-): Promise<DeployResult> {
+export function planUndo(planner: Planner, build: BuildName): ReturnPlan<SourcedMove> {
   const { name } = build;
-  capForTags(repository.replica, true);
-  return Deployment.inTurn(context, repository, options, async (deployment) => {
-    const { releases } = deployment;
-    const { undone, steps } = planUndo(deployment, build);
-    const { before } = undone;
-    const leftovers = deployment.leftovers();
-    const [first] = steps;
-    const left = first && releases.newestMove(first[0])?.state;
-    try {
-      for (const [tag, step] of steps) {
-        if ('id' in step) await releaseUndo(deployment, tag, step, undone);
-        else await deployment.returnTag(tag, step, `build ${name} is undone`, name);
-      }
-    } catch (error) {
-      throw deployment.stuck(rethrowIfBug(error), name);
-    }
-    if (deployment.moved.size === 0)
-      await deployment.report(`no tag names build ${name} any more, so none has to move`);
-    const folders = undone.moves.flatMap((each) => deployment.shippedFolders(each));
-    const paths = folders.map(({ folder }) => folder);
-    const failure = await (async () => {
-      const good = releases.lastGood() ?? before;
-      for (const each of leftovers.values())
-        for (const shipped of deployment.shippedFolders(each))
-          await deployment.returnFolder(shipped, good);
-      for (const shipped of folders) await deployment.returnFolder(shipped, before);
-      if (first === undefined || !left) return;
-      const { replica } = deployment;
-      const states = [...steps].map(([tag, step]) => ({
-        tag,
-        state: openState(replica, 'id' in step ? step : step.move.state),
-      }));
-      for (const folder of paths) {
-        const tags = states.flatMap(({ tag, state }) =>
-          state.view.children(folder)?.length ? [] : tag,
-        );
-        if (tags[0] !== first[0]) continue;
-        const servers =
-          tags.length === steps.size ? 'the servers' : `the servers of ${namesInProse(tags)}`;
-        await deployment.warn(
-          `warning: ${labelOfRelease(before)} has no files in ${folder}, so ${servers} now have none`,
-        );
-      }
-      const lost = changedPaths(openState(replica, left), states[0]!.state);
-      await deployment.nameOtherChanges(lost, paths, 'the servers also lose changes');
-    })().catch(rethrowIfBug);
-    const isBack = (tag: string): boolean => {
-      const move = releases.newestMove(tag);
-      return move?.state?.id === before.move.state.id || releases.recordOf(move)?.undoes === name;
-    };
-    const awaited = deployment.allTags.filter(
-      (tag) => deployment.moved.has(tag) || (options.tags.includes(tag) && isBack(tag)),
-    );
-    const lacking = await deployment.waitForAll(awaited);
-    if (failure instanceof WnError) {
-      const message = `the tags are back, but the workspace may still have build ${name}: ${failure.message}`;
-      throw deployment.failure(new WnError('partly', message, { hint: failure.hint }), name);
-    }
-    if (lacking !== null) throw deployment.failure(lacking, name);
-    return deployment.result(name);
+  const { releases, tags } = planner;
+  const { undone, steps } = planSteps(planner, build);
+  const { before } = undone;
+  const moves = [...steps].map(([tag, step]) =>
+    'taken' in step
+      ? releaseUndo(planner, tag, step, undone)
+      : moveBack(planner, tag, step, `build ${name} is undone`, name),
+  );
+  // A tag at a killed job's build always goes back.
+  const step = steps.get(releases.production);
+  const good = (step && ('taken' in step ? step.from : step)) ?? releases.lastGood() ?? before;
+  const folders = [
+    ...[...leftoversOf(planner).values()].flatMap((left) => foldersToReturn(planner, left, good)),
+    ...undone.moves.flatMap((each) => foldersToReturn(planner, each, before)),
+  ];
+  // A state that can't be opened, as after a recovery, must not block the way back.
+  orNull(() => nameLosses(planner, moves, undone));
+  const awaited = tags.filter((tag) => {
+    const move = releases.newestMove(tag);
+    return move?.state?.id === before.move.state.id || releases.recordOf(move)?.undoes === name;
   });
+  return { moves, folders, notes: planner.notes.splice(0), findings: planner.findings, awaited };
+}
+
+function nameLosses(planner: Planner, moves: readonly SourcedMove[], undone: UndoneBuild): void {
+  const { replica, releases } = planner;
+  const [first] = moves;
+  const left = first && releases.newestMove(first.tag)?.state;
+  if (first === undefined || !left) return;
+  const folders = undone.moves.flatMap(({ record }) => foldersOfRelease(record));
+  const states = moves.map(({ tag, state }) => ({ tag, state: openState(replica, state) }));
+  for (const folder of folders) {
+    const tags = states.flatMap(({ tag, state }) =>
+      state.view.children(folder)?.length ? [] : tag,
+    );
+    if (tags[0] !== first.tag) continue;
+    const servers =
+      tags.length === moves.length ? 'the servers' : `the servers of ${namesInProse(tags)}`;
+    planner.warn(
+      `warning: ${labelOfRelease(undone.before)} has no files in ${folder}, so ${servers} now have none`,
+    );
+  }
+  const lost = changedPaths(openState(replica, left), states[0]!.state);
+  planner.nameOtherChanges(lost, folders, 'the servers also lose changes');
 }
 
 /** A move back would hide the later releases from the history, so this is a release of its own. */
-async function releaseUndo(
-  deployment: Deployment,
+function releaseUndo(
+  { run, tags, releases }: Planner,
   tag: string,
-  state: TagState,
-  { name: undoes, scope, keeps }: UndoneBuild,
-): Promise<void> {
-  const { run, options, releases } = deployment;
-  const build = [...`undo-${undoes}`].slice(0, BUILD_NAME_CHARS_MAX).join('').trim();
-  const before = showId(releases.newestMove(tag)!.state!.id);
+  { from, taken: state }: PartialUndo,
+  { name: undoes, scope, keeps, moves, before }: UndoneBuild,
+): SourcedMove {
   const record = {
+    step: 'release',
     run,
-    tags: options.tags,
-    build,
+    tags,
+    build: [...`undo-${undoes}`].slice(0, BUILD_NAME_CHARS_MAX).join('').trim(),
     undoes,
     folder: NO_FOLDER,
     with: scope.keys,
     ...nonEmpty({ keeps }),
-    before,
-  };
-  await deployment.move(tag, state, `build ${undoes} is undone`, { step: 'release', ...record });
-  await deployment.report(`took build ${undoes} out of ${tag}, which keeps its later releases`);
+    before: showId(releases.newestMove(tag)!.state!.id),
+  } as const;
+  const message = messageWithRecord(`build ${undoes} is undone`, record);
+  const report = `took build ${undoes} out of ${tag}, which keeps its later releases`;
+  const sources = [from, before, ...moves].map(({ move }) => move);
+  return { tag, state, message, report, sources };
+}
+
+/** A later release, and its state with the build taken out. */
+interface PartialUndo {
+  readonly from: GoodRelease;
+  readonly taken: TagState;
 }
 
 interface UndoneBuild {
@@ -139,28 +122,28 @@ interface UndoneBuild {
   readonly before: GoodRelease;
 }
 
-interface UndoPlan {
+interface UndoSteps {
   readonly undone: UndoneBuild;
   /** For each tag, the release to which it returns, or a new state. Production comes first. */
-  readonly steps: ReadonlyMap<string, GoodRelease | TagState>;
+  readonly steps: ReadonlyMap<string, GoodRelease | PartialUndo>;
 }
 
-function planUndo(deployment: Deployment, build: BuildName): UndoPlan {
+function planSteps(planner: Planner, build: BuildName): UndoSteps {
   const { name, folder } = build;
-  const { releases, allTags, options } = deployment;
+  const { releases, allTags, tags } = planner;
   const { production } = releases;
-  const [newest, tagOfBuild] = findBuild(deployment, build);
+  const [newest, tagOfBuild] = findBuild(planner, build);
   const isForProduction = tagOfBuild === production || newest.record.tags.at(-1) === production;
   const main = releases.of(isForProduction ? production : tagOfBuild);
   const moves =
     folder === null
-      ? foldersOf(deployment, newest)
+      ? foldersOf(planner, newest)
       : [{ ...newest, record: { ...newest.record, folder, folders: [] } }];
   if (folder === null) refuseOtherProject(main, moves);
   const keys = [...new Set(moves.flatMap(({ record }) => keysOfRelease(record)))];
   const nested = moves.flatMap(({ record }) => [
     ...(record.keeps ?? []),
-    ...foldersOfRelease(record).flatMap((each) => nestedFolders(deployment.replica, main, each)),
+    ...foldersOfRelease(record).flatMap((each) => nestedFolders(planner.replica, main, each)),
   ]);
   const keeps = keys.includes('') ? [] : [...new Set(nested)];
   const scope = { keys, keeps: keeps.map(keyOfPath) };
@@ -169,12 +152,12 @@ function planUndo(deployment: Deployment, build: BuildName): UndoPlan {
     moves,
     scope,
     keeps,
-    before: releaseBeforeBuild(deployment, main, build, moves),
+    before: releaseBeforeBuild(planner, main, build, moves),
   };
-  const later = laterRelease(deployment, main, undone);
-  if (later !== null) throw movedSince(deployment, main.production, later, name);
-  const leftovers = deployment.leftovers();
-  const steps = new Map<string, GoodRelease | TagState>();
+  const later = laterRelease(planner, main, undone);
+  if (later !== null) throw movedSince(planner, main.production, later, name);
+  const leftovers = leftoversOf(planner);
+  const steps = new Map<string, GoodRelease | PartialUndo>();
   for (const tag of allTags) {
     const move = releases.newestMove(tag);
     const record = releases.recordOf(move);
@@ -183,11 +166,12 @@ function planUndo(deployment: Deployment, build: BuildName): UndoPlan {
       folder === null || (made?.step === 'release' && String(foldersOfRelease(made)) === folder);
     const hasBuild = record?.build === name && record.step !== 'finish' && isAll;
     const isShared = isForProduction && (tag === production || releases.isInUse(tag));
-    const isNamed = options.tags.includes(tag);
+    const isNamed = tags.includes(tag);
     const goesBack = leftovers.has(tag) || (hasBuild && (isNamed || isShared));
-    const back = goesBack ? releaseBefore(deployment, tag, build) : null;
+    const back = goesBack ? releaseBefore(planner, tag, build) : null;
     const from = back ?? (isShared || isNamed ? releases.of(tag).lastGood() : null);
-    const step = from && (withoutBuild(deployment, tag, from, undone) ?? back);
+    const taken = from && withoutBuild(planner, tag, from, undone);
+    const step = taken ? { from, taken } : back;
     if (step) steps.set(tag, step);
   }
   return { undone, steps };
@@ -211,7 +195,7 @@ function refuseOtherProject(releases: Releases, moves: readonly BuildMove[]): vo
 
 /** The last good release before the build, or before the first one of its repeats. */
 function releaseBeforeBuild(
-  deployment: Deployment,
+  planner: Planner,
   releases: Releases,
   build: BuildName,
   moves: readonly BuildMove[],
@@ -227,14 +211,14 @@ function releaseBeforeBuild(
       sinceAt = each.madeAt;
     else if (isSameFolder) break;
   }
-  const before = releases.lastGoodExcept(build, deployment.releases.production, sinceAt);
+  const before = releases.lastGoodExcept(build, planner.releases.production, sinceAt);
   if (before === null) throw noEarlierRelease(releases.production, record.build);
   return before;
 }
 
 /** The newest release after the build that has replaced some of it. A move by hand always counts. */
 function laterRelease(
-  deployment: Deployment,
+  planner: Planner,
   releases: Releases,
   { moves, scope, before }: UndoneBuild,
 ): GoodRelease | null {
@@ -245,7 +229,7 @@ function laterRelease(
     if (move.state.id === before.move.state.id) return null;
     if (record === null || previous === null) return later;
     if (foldersOfRelease(record).some((folder) => folders.includes(folder))) return later;
-    if (differingFiles(deployment, previous.move.state, move.state, scope).length > 0) return later;
+    if (differingFiles(planner, previous.move.state, move.state, scope).length > 0) return later;
   }
   return null;
 }
@@ -255,18 +239,18 @@ function laterRelease(
  * has a later build there. Throws `conflict` if a later move has kept only a part of the build.
  */
 function withoutBuild(
-  deployment: Deployment,
+  planner: Planner,
   tag: string,
   from: GoodRelease,
   undone: UndoneBuild,
 ): TagState | null {
   const { name, moves, scope, before } = undone;
-  const [{ replica }, releases] = [deployment, deployment.releases.of(tag)];
+  const [{ replica }, releases] = [planner, planner.releases.of(tag)];
   const [built, tagged] = [moves[0]!.move.state, from.move.state];
   // An earlier release, to which the tag goes back, may share some files with the build.
   if (from.madeAt <= before.madeAt) return null;
-  const others = new Set(differingFiles(deployment, built, tagged, scope));
-  const changed = differingFiles(deployment, before.move.state, built, scope);
+  const others = new Set(differingFiles(planner, built, tagged, scope));
+  const changed = differingFiles(planner, before.move.state, built, scope);
   if (changed.every((path) => others.has(path))) return null;
   const hasLaterBuild = (each: BuildMove): boolean =>
     foldersOfRelease(each.record).some((folder) => releases.hasLaterBuild(each, folder));
@@ -274,11 +258,11 @@ function withoutBuild(
   if (others.size === 0 && from.record !== null)
     return withId(replica, mixStates(replica, tagged, before.move.state, scope).stored);
   if (from.madeAt < moves[0]!.move.hlc || from.record?.undoes !== undefined) return null;
-  throw movedSince(deployment, tag, from, name);
+  throw movedSince(planner, tag, from, name);
 }
 
 function differingFiles(
-  { replica }: Deployment,
+  { replica }: Planner,
   one: TagState,
   other: TagState,
   scope: ReleaseScope,
@@ -289,8 +273,8 @@ function differingFiles(
 }
 
 /** The tag's own, since other builds may wait there. A tag that is new goes to that of production. */
-function releaseBefore(deployment: Deployment, tag: string, build: BuildName): GoodRelease {
-  const { releases } = deployment;
+function releaseBefore(planner: Planner, tag: string, build: BuildName): GoodRelease {
+  const { releases } = planner;
   const before =
     releases.of(tag).lastGoodExcept(build, releases.production) ?? releases.lastGoodExcept(build);
   if (before === null) throw noEarlierRelease(tag, build.name);
@@ -302,14 +286,14 @@ function releaseBefore(deployment: Deployment, tag: string, build: BuildName): G
  * production comes before one that another job has made to one of the given tags.
  */
 function findBuild(
-  { releases, allTags, options }: Deployment,
+  { releases, allTags, tags }: Planner,
   build: BuildName,
 ): readonly [BuildMove, string] {
   const { name, folder } = build;
   const recent: BuildMove[] = [];
   const found: (BuildMove & { readonly tag: string })[] = [];
   for (const tag of allTags) {
-    for (const each of releases.buildsAt(tag, options.tags.includes(tag))) {
+    for (const each of releases.buildsAt(tag, tags.includes(tag))) {
       if (isOfBuild({ ...each, build: each.record.build }, build)) {
         found.push({ ...each, tag });
         break;
@@ -339,7 +323,7 @@ function findBuild(
 }
 
 /** A pipeline may release several folders as one build. The tags go back past all of them. */
-function foldersOf({ releases }: Deployment, undone: BuildMove): readonly BuildMove[] {
+function foldersOf({ releases }: Planner, undone: BuildMove): readonly BuildMove[] {
   const { record } = undone;
   const newest = new Map([[record.folder, undone]]);
   for (const each of releases.buildsAt(record.tags.at(-1)!, true)) {
@@ -358,12 +342,12 @@ function noEarlierRelease(tag: string, build: string): WnError {
 }
 
 function movedSince(
-  { group }: Deployment,
+  { replica }: Planner,
   tag: string,
   later: Pick<GoodRelease, 'move' | 'build'>,
   build: string,
 ): WnError {
-  const author = deviceLabel(group.repository.replica, later.move.author);
+  const author = deviceLabel(replica, later.move.author);
   const message = `${author} has moved ${tag} to ${labelOfRelease(later)} since build ${build}`;
   return new WnError('conflict', message, {
     safe: 'nothing was changed',

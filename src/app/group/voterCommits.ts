@@ -15,6 +15,8 @@ import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import { openLedger } from '../workspace/ledger.js';
 import { syncWithMember } from './callMember.js';
+import type { PeerRoom } from '../../sync/session/roomNotices.js';
+import { NO_ROOM_SAMPLES_MAX } from '../../sync/session/frames.js';
 
 const CONFIRM_PAUSE_MS = 100;
 export const NO_MAJORITY_TEXT = 'no majority of the anchors has the commit yet';
@@ -23,6 +25,8 @@ export const NO_MAJORITY_TEXT = 'no majority of the anchors has the commit yet';
 interface Peer {
   /** The commits that it had after the last session. */
   holds: Basis;
+  /** What it said about chunks in that session. */
+  chunks?: { readonly peerAwaitsChunks: true | undefined; readonly peerRoom: PeerRoom | undefined };
   running: Promise<unknown>;
   /** The next session, which all callers share until it starts. Resolves true if it succeeded. */
   next: Promise<boolean> | null;
@@ -62,6 +66,41 @@ export class VoterCommits {
       await sleep(clock, CONFIRM_PAUSE_MS, this.stopping.signal);
     }
     return false;
+  }
+
+  /**
+   * Like `confirm`, for chunks that are here, and that `commits` name. A session lasts as long as the chunks
+   * take, so `timeoutMs` only limits the repeats. Returns the last voter's lack of room, if that is the cause.
+   */
+  async confirmChunks(
+    configuration: Configuration,
+    commits: Basis,
+    chunks: ReadonlySet<string>,
+    timeoutMs: number,
+  ): Promise<boolean | PeerRoom> {
+    const { clock } = this.context;
+    const others = this.othersIn(configuration);
+    const lackOfRoom = (id: MemberId): PeerRoom | undefined => {
+      const room = this.peer(id).chunks?.peerRoom;
+      const isCutShort = room?.hashes.length === NO_ROOM_SAMPLES_MAX;
+      return isCutShort || room?.hashes.some((hash) => chunks.has(hash)) ? room : undefined;
+    };
+    let isHeld = false;
+    const isEnough = (synced: ReadonlySet<MemberId>): boolean =>
+      (isHeld ||= this.isMajorityWith(
+        configuration,
+        (id) =>
+          synced.has(id) &&
+          this.holds(id, commits) &&
+          !this.peer(id).chunks?.peerAwaitsChunks &&
+          !lackOfRoom(id),
+      ));
+    for (let leftMs = timeoutMs; leftMs > 0; leftMs -= CONFIRM_PAUSE_MS) {
+      if (!(await this.syncUntil(configuration, others, isEnough)) || isHeld) break;
+      if (!this.isMajorityWith(configuration, (id) => !lackOfRoom(id))) break;
+      await sleep(clock, CONFIRM_PAUSE_MS, this.stopping.signal);
+    }
+    return isHeld || (others.map(({ id }) => lackOfRoom(id)).find(Boolean) ?? false);
   }
 
   /** Resolves true once this copy has all commits that a majority had before the call. */
@@ -160,6 +199,7 @@ export class VoterCommits {
       const report = await session;
       if (report instanceof Error) return false;
       peer.holds = frontierOfLogHeads(report.peerHave ?? []);
+      peer.chunks = { peerAwaitsChunks: report.peerAwaitsChunks, peerRoom: report.peerRoom };
       this.onSession?.(report);
       return true;
     }));

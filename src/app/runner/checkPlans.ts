@@ -29,7 +29,7 @@ export interface ProvenClaim {
   readonly entry: number;
 }
 
-function wrongPlan(): WnError {
+export function wrongPlan(): WnError {
   return new WnError('invalid', 'an anchor has planned something else than was asked for');
 }
 

@@ -1,19 +1,18 @@
 /** Opens a workspace for one command with `--ticket`. */
 import { CLAIM_AGAIN } from '../group/requests/refusals.js';
 import { stopReasonOf } from '../../consensus/strong/draws.js';
-import { rethrowIfBug, WnError, safeAndNext } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { retry, isRefusedLogin } from '../../core/retry.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { EXCHANGE_RETRY_POLICY } from '../remotes/exchangeOne.js';
 import { notice, type Context } from '../workspace/context.js';
-import type { Repository } from '../workspace/repository.js';
 import type { RunnerAccess } from './access.js';
 import { AnchorAccess, NeedsCopy } from './anchorAccess.js';
 import { newTicketCommand, type Runner } from './identity.js';
 import { removeFoldersOfKilledJobs } from '../../node/workDir/jobFolder.js';
 import { markingOwnRelease } from './ownRelease.js';
 import { StorageAccess } from './storageAccess.js';
-import { checkRoomForLog, TemporaryCopy } from './temporaryCopy.js';
+import { TemporaryCopy } from './temporaryCopy.js';
 import { checkedChange, checkedNewFile } from './secrets.js';
 
 /** Runs `work`, and closes the access afterwards. */
@@ -30,24 +29,6 @@ export async function withRunnerAccess<T>(
     throw error instanceof WnError ? wordedForRunner(runner, error) : error;
   } finally {
     await access.close();
-  }
-}
-
-/** Runs `work` in a temporary copy, for a command that no anchor can carry out for a job. */
-export async function withTemporaryCopy<T>(
-  context: Context,
-  runner: Runner,
-  work: (context: Context, repository: Repository) => Promise<T>,
-): Promise<T> {
-  await removeFoldersOfKilledJobs();
-  const copy = await TemporaryCopy.open(context, runner).catch((error: unknown) => {
-    throw wordedForRunner(runner, rethrowIfBug(error));
-  });
-  try {
-    checkRoomForLog(copy.repository.replica);
-    return await work(copy.context, copy.repository);
-  } finally {
-    await copy.close();
   }
 }
 
@@ -119,7 +100,7 @@ class AnchorsOrCopy implements RunnerAccess {
 }
 
 /** Replaces advice that holds only for a device with one copy of its own. */
-function wordedForRunner(runner: Runner, error: WnError): WnError {
+export function wordedForRunner(runner: Runner, error: WnError): WnError {
   const { code, message, details, result } = error;
   const reworded = (text: string, advice: UserText): WnError =>
     new WnError(code, text, { hint: advice, details, result, cause: error });

@@ -16,11 +16,12 @@ const RETRY_MS = 1_000;
 export async function waitAtAnchors(
   context: Context,
   anchors: AnchorCalls,
-  { name, maxLagMs, timeoutMs, ...wait }: ServerWait,
+  { name, maxLagMs, timeoutMs, needsEqualFiles, ...wait }: ServerWait,
 ): Promise<WaitResult> {
   const { clock } = context;
   const { signal } = context.interruption;
   const startMs = clock.monotonicMs();
+  const call = needsEqualFiles === true ? 'watchRelease' : 'watchServers';
   let last: RolloutAnswer | null = null;
   for (;;) {
     const waitedMs = Math.floor(clock.monotonicMs() - startMs);
@@ -31,7 +32,7 @@ export async function waitAtAnchors(
     const gatherMs: number = commit === null ? timeoutMs : 0;
     const limits = { timeoutMs, waitMs: waitMs + gatherMs, signal };
     const answer: RolloutAnswer | WnError = await anchors
-      .call<'watchServers', RolloutAnswer>('watchServers', question, limits)
+      .call<typeof call, RolloutAnswer>(call, question, limits)
       .catch(rethrowIfBug);
     if (signal.aborted) throw interruptedError();
     const leftMs = startMs + wait.waitMs - clock.monotonicMs();

@@ -12,13 +12,12 @@ import { decodeGroup } from '../../core/model/commit.js';
 import { decodePayload } from '../../core/model/frame.js';
 import { logId, type DeviceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { sleep } from '../../core/retry.js';
-import type { FoldedState } from '../../repo/past/api.js';
+import { sleep, every } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
 import { denied } from '../../repo/rights/api.js';
 import { movesOfTag } from '../../repo/tags/api.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
-import type { CommitRun, IngestResult } from '../../sync/session/store.js';
+import type { CommitRun, IngestResult, Chunk } from '../../sync/session/store.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { filesBoundBy } from '../../tree/commit/boundFiles.js';
 import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
@@ -52,7 +51,7 @@ import {
 import type { RunnerLog, RunnerLogPool } from './logPool.js';
 import { CallChannel } from './callChannel.js';
 import { RunnerPlanner, type FieldsPlan, type PlannedPlace } from './planning.js';
-import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
+import { nodeForRunner, showForRunner } from './reading.js';
 import { requireOnlyFileAt } from './reservations.js';
 import { stateForRunner, tagRequestForRunner } from './tags.js';
 import { takesTurns, Turn, type TurnQueues } from './turns.js';
@@ -60,8 +59,16 @@ import { watchServers } from './watchServers.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { refusalOfState, rolloutNow } from '../delivery/rollout.js';
 import { shippedByMove } from '../history/unreleased.js';
+import { FileCursor, type PathRead } from './fileCursor.js';
+import { onlyInCopy } from './deployCalls.js';
+import { addReceipts } from './deployEvidence.js';
+import { DeployPlanner, type CommitPlanner } from './planDeploy.js';
+import { acceptedAmong, chunksOfFolder, nextChunks, noRoomError } from './takeBuild.js';
+import { Planner } from '../deploy/planner.js';
+import { surveyTags } from '../deploy/route.js';
+import { frontierNow } from '../../repo/history/api.js';
+import { fillExactFiles } from '../../tree/commit/exactFiles.js';
 
-const PIECE_BYTES = 1024 * 1024;
 const POLL_MS = 5;
 /** After these, as after missing content, another anchor may serve the job. */
 const OWN_FAULTS: readonly ErrorCode[] = ['disk_full', 'damage', 'read_only'];
@@ -83,6 +90,7 @@ export interface RunnerHost {
   /** Applies the entries that a voter has decided but not yet folded. */
   applyEntries(): Promise<void>;
   ingest(runs: readonly CommitRun[]): Promise<IngestResult>;
+  takeChunks(chunks: readonly Chunk[]): Promise<unknown>;
   /** Lends sync sessions with the voters, whether this host votes or not. */
   withVoters<T>(
     work: (voters: VoterCommits, configuration: Configuration) => Promise<T>,
@@ -124,8 +132,6 @@ type Handlers = {
     limits: CallOptions,
   ) => Promise<RunnerAnswer<Call>>;
 };
-
-type PathRead = RunnerQuestion<'show'> & { readonly at: string | null };
 
 class RunnerSession implements Handlers {
   private readonly replica: Replica;
@@ -198,7 +204,13 @@ class RunnerSession implements Handlers {
     }));
   };
 
-  watchServers: Handlers['watchServers'] = async ({ waitMs, ...question }, limits) => {
+  watchRelease: Handlers['watchRelease'] = (question, limits) =>
+    this.watchServers({ ...question, needsEqualFiles: true }, limits);
+
+  watchServers = async (
+    { waitMs, ...question }: RunnerQuestion<'watchServers'> & { readonly needsEqualFiles?: true },
+    limits: CallOptions,
+  ): Promise<RunnerAnswer<'watchServers'>> => {
     const { host } = this;
     if (question.commit === null) await this.gather(limits);
     const signal = AbortSignal.any([host.signal, this.watchHangUp()]);
@@ -352,6 +364,91 @@ class RunnerSession implements Handlers {
     return this.host.shared.read(() => this.planner.task(ledger, question));
   };
 
+  planTurn: Handlers['planTurn'] = async (question, limits) => {
+    const { host, replica } = this;
+    // Another host may lack the chunks and the reports.
+    if (replica.ports.isBare !== true) throw onlyInCopy('the host is no anchor');
+    const reports = await reportStoreOf(replica).all();
+    return this.planDeploy(question, limits, (it) => it.turn(host.device, question.token, reports));
+  };
+
+  surveyTags: Handlers['surveyTags'] = async ({ known, gathers, ...run }, limits) => {
+    const survey = (): Promise<RunnerAnswer<'surveyTags'>> =>
+      this.host.shared.read(() => surveyTags(new Planner(this.replica, run), known));
+    await this.refresh(limits);
+    // The group doesn't know of the ordinary moves of a tag that it has never decided.
+    const tags = gathers ? null : await survey();
+    if (tags?.every(({ decidedAt }) => decidedAt > 0)) return tags;
+    await this.gather(limits);
+    return survey();
+  };
+
+  planRelease: Handlers['planRelease'] = (question, limits) =>
+    this.planDeploy(question, limits, (planner) => planner.release(question));
+
+  planReturn: Handlers['planReturn'] = (question, limits) =>
+    this.planDeploy(question, limits, (planner) => planner.return(question));
+
+  planFolderReturn: Handlers['planFolderReturn'] = (question, limits) =>
+    this.planDeploy(question, limits, (planner) => planner.folder(question));
+
+  putChunks: Handlers['putChunks'] = async ({ chunks, ...place }, limits) => {
+    const { host, replica } = this;
+    // The job may come from another anchor, which has stored its commit.
+    await this.refresh(limits);
+    const sent = chunks.map(({ hash }) => hash);
+    const accepted = new Set(await host.shared.read(() => acceptedAmong(replica, sent)));
+    const taken = chunks
+      .filter(({ hash }) => accepted.has(hash))
+      .map(({ isForm, ...chunk }) => ({ ...chunk, ...(isForm && { isForm }) }));
+    if (taken.length > 0) await host.takeChunks(taken);
+    const [all, next, commits] = await host.shared.read(() => {
+      const found = chunksOfFolder(replica, place);
+      return [found, nextChunks(replica, found), frontierNow(replica.history)] as const;
+    });
+    if (next.length > 0) return next;
+    const held = await this.keptAlive(limits, () =>
+      host.withVoters((voters, each) => voters.confirmChunks(each, commits, all, limits.timeoutMs)),
+    );
+    if (held === true) return [];
+    if (held !== false) throw noRoomError(held.quotaBytes);
+    throw new WnError('no_quorum', 'no majority of the anchors has the build’s files yet');
+  };
+
+  private async planDeploy<Answer>(
+    job: Omit<RunnerQuestion<'planTurn'>, 'token'>,
+    limits: CallOptions,
+    plan: (planner: DeployPlanner) => Answer,
+  ): Promise<Answer> {
+    const ledger = await this.refresh(limits);
+    const planCommit: CommitPlanner = (change, bodies, hasWholePast) =>
+      this.inOwnLog((log) =>
+        this.planner.files(
+          log,
+          (work, draft) => fillExactFiles(work, draft, change, bodies),
+          hasWholePast,
+        ),
+      );
+    const [answer, evidence] = await this.host.shared.read(() => {
+      const planner = new DeployPlanner(this.replica, job, planCommit);
+      try {
+        return [plan(planner), planner.evidence] as const;
+      } catch (error) {
+        throw planner.refusal(error);
+      }
+    });
+    await addReceipts(ledger, evidence);
+    return answer;
+  }
+
+  /** Keeps the job from taking a long transfer between anchors for silence. */
+  private keptAlive<T>({ timeoutMs }: CallOptions, work: () => Promise<T>): Promise<T> {
+    const signOfLife = (): void => void this.keepAlive().catch(rethrowIfBug);
+    return work().finally(
+      every(this.replica.ports.clock, Math.max(POLL_MS, timeoutMs / 2), signOfLife),
+    );
+  }
+
   /** Throws `exists` if another job has taken the new file's path since the plan. */
   private async ingestUnlessTaken(run: CommitRun, newPath: string | null): Promise<IngestResult> {
     const { host, replica } = this;
@@ -467,33 +564,5 @@ function checkAllowed({ ws, authority }: Replica, run: CommitRun): void {
     const verdict = authority.judge(commit, groups);
     if (verdict.state === 'dead' || verdict.state === 'held') throw denied(verdict.why);
     [prev, cap] = [commit.id, commit.header.cap];
-  }
-}
-
-/** Reads one version of a file, piece by piece. */
-class FileCursor {
-  offset = 0;
-  private readonly file: ReturnType<typeof fileForRunner>;
-  private readonly pieces: Iterator<Uint8Array>;
-
-  constructor(
-    state: FoldedState,
-    readonly read: PathRead,
-  ) {
-    this.file = fileForRunner(state, read);
-    this.pieces = this.file.pieces()[Symbol.iterator]();
-  }
-
-  next(from: number): RunnerAnswer<'read'> {
-    const parts: Uint8Array[] = [];
-    while (this.offset < from + PIECE_BYTES) {
-      const piece = this.pieces.next();
-      if (piece.done === true) break;
-      // A piece is only valid until the next.
-      if (this.offset + piece.value.byteLength > from)
-        parts.push(Buffer.from(piece.value.subarray(Math.max(0, from - this.offset))));
-      this.offset += piece.value.byteLength;
-    }
-    return { hash: this.file.hash, size: this.file.size, bytes: Buffer.concat(parts) };
   }
 }

@@ -2,7 +2,6 @@
  * The calls of a job without a copy, and their answers (docs/design/runners.md). A call's position in
  * the table is its number on the wire, so the table only grows at its end.
  */
-import { parseJson } from '../../core/encoding/json.js';
 import { QUEUE_PLACE_CODEC, WAITER_FIELD_CODECS } from '../../consensus/driver/rpcMessages.js';
 import { NODE_ID_CODEC } from '../../consensus/strong/actions.js';
 import { SIGNED_REQUEST_CODEC } from '../../consensus/strong/request.js';
@@ -23,30 +22,26 @@ import {
 } from '../../core/encoding/codec.js';
 import { asValue } from '../../core/encoding/value.js';
 import { EXIT_BY_ERROR_CODE, WnError, receivedHint, type ErrorCode } from '../../core/errors.js';
-import { HLC_CODEC } from '../../core/model/commit.js';
 import { printTextsIn } from '../../core/phrase.js';
 import { TAG_STATE_CODEC } from '../../repo/tags/api.js';
 import { toFieldValue } from '../../tree/fields/field.js';
-import { encodeJson } from '../workspace/outcome.js';
+import {
+  COMMIT_PLACE,
+  COMMIT_RUN,
+  JSON_OBJECT,
+  NOTHING,
+  PATH,
+  SERVER_WATCH,
+  TAG,
+  TEXTS,
+  TOKEN,
+} from './callParts.js';
+import { DEPLOY_CALLS } from './deployCalls.js';
 
-const PATH = text('path');
-const TEXTS = list('texts', text('text'));
-const TOKEN = uint('token');
 const NONCE = bytes('nonce', 16);
 const POSITIONS = list('positions', uint('position'));
-const NOTHING = record('nothing', {});
 /** The committed `wn.yaml`. */
 const SCHEMA = text('schema');
-
-/** An object as `--json` shows it. */
-const JSON_OBJECT: Codec<object> = {
-  encode: encodeJson,
-  decode(value) {
-    const parsed = parseJson(text('JSON').decode(value));
-    if (typeof parsed === 'object' && parsed !== null) return parsed;
-    throw new WnError('invalid', 'an answer that is no JSON object');
-  },
-};
 
 const ERROR = record('error', {
   code: text('code'),
@@ -81,21 +76,6 @@ export const HOST_FACTS = record('host', {
 });
 export type HostFacts = Decoded<typeof HOST_FACTS>;
 
-/** Where a job's next commit goes, and what it follows. The log is the job's until it stores there. */
-const COMMIT_PLACE = record('place of a commit', {
-  epoch: hex('epoch', 8),
-  seq: uint('seq'),
-  prev: nullable(hex('previous commit')),
-  deps: list('deps', hex('dep')),
-  hlc: HLC_CODEC,
-  /** The last entry of the strong log, and the number of the group's recoveries. */
-  index: uint('index'),
-  recoveries: uint('recoveries'),
-  /** True if the commit builds on a strong write, and must say so. */
-  needsEntry: flag,
-});
-export type CommitPlace = Decoded<typeof COMMIT_PLACE>;
-
 /** A request without its capabilities. The job checks it, adds those, and signs. */
 const DRAFT = bytes('request');
 
@@ -110,7 +90,6 @@ const FIELD = record('field', {
 
 const PIECE = record('piece', { hash: text('hash'), size: uint('size'), bytes: bytes('piece') });
 const REVISION = text('revision');
-const TAG = text('tag');
 
 const CALLS = {
   show: [record('show', { path: PATH, strong: flag }), JSON_OBJECT],
@@ -178,13 +157,7 @@ const CALLS = {
   /** For a commit without changes. It follows all writes to `node`. */
   planCommit: [record('planCommit', { node: nullable(NODE_ID_CODEC) }), COMMIT_PLACE],
   /** Answers once a majority of the voters has the commits. */
-  store: [
-    record('store', {
-      ...{ epoch: hex('epoch', 8), seq: uint('seq'), prev: nullable(hex('previous commit')) },
-      ...{ cap: hex('capability'), payloads: list('commits', bytes('commit')) },
-    }),
-    NOTHING,
-  ],
+  store: [record('store', COMMIT_RUN), NOTHING],
   /** See `Decider.waitInQueue`. */
   queue: [record('queue', { path: PATH, ...WAITER_FIELD_CODECS }), nullable(QUEUE_PLACE_CODEC)],
   /** Chooses a task's name. With `reserves`, no other job has it, and the request reserves it. */
@@ -235,18 +208,13 @@ const CALLS = {
     DRAFT,
   ],
   /** Returns once the servers have answered a move of the tag, or when the call's time is over. */
-  watchServers: [
-    record('watchServers', {
-      ...{ name: TAG, commit: nullable(text('commit')) },
-      ...{ waitedMs: uint('time waited'), maxLagMs: nullable(uint('lag')), waitMs: uint('wait') },
-    }),
-    JSON_OBJECT,
-  ],
+  watchServers: [record('watchServers', SERVER_WATCH), JSON_OBJECT],
   /** Returns the files that a move by hand would change, if `wn deploy` has made the tag's state. */
   shippedByMove: [
     record('shippedByMove', { name: TAG, state: TAG_STATE_CODEC }),
     nullable(JSON_OBJECT),
   ],
+  ...DEPLOY_CALLS,
 } as const;
 
 export type RunnerCall = keyof typeof CALLS;

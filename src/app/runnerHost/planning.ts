@@ -38,11 +38,12 @@ import { NO_SAVES } from '../strong/savedEdits.js';
 import { checkStrongFieldCounts, withLargestFile } from '../strong/oversized.js';
 import { guardWrites } from '../strong/sendWrites.js';
 import { mayOverrule } from '../strong/strongCommit.js';
-import type { CommitPlace, RunnerAnswer, RunnerQuestion } from './calls.js';
+import type { RunnerAnswer, RunnerQuestion } from './calls.js';
 import type { RunnerLog } from './logPool.js';
 import { nodeForRunner, pathFromTop } from './reading.js';
 import { NameReservations } from './reservations.js';
 import { entryByKey, spellingInView } from '../../repo/spelling.js';
+import type { CommitPlace } from './callParts.js';
 
 /** A place for a commit, and the log as it is once a commit there has named the deps. */
 export interface PlannedPlace {
@@ -201,6 +202,25 @@ export class RunnerPlanner {
     if (replica.history.find(commit) === null)
       throw new WnError('unreachable', 'the proposal hasn’t reached this anchor yet');
     return this.draft(ledger, { ...decisionOn(replica, name, proposal), nonce });
+  }
+
+  /** With `hasWholePast`, the commit's moment has all present files. */
+  files(
+    log: RunnerLog,
+    fill: (work: WorkCopyWithoutCommit, draft: OpSink) => void,
+    hasWholePast: boolean,
+  ): PlannedPlace & { readonly groups: readonly Uint8Array[] } {
+    // An op names the earlier writes of its own log in a shorter form.
+    const author = { writingLog: () => logId(this.device, log.epoch), held: [] };
+    const replica = Object.create(this.replica, { author: { value: author } }) as Replica;
+    const draft = new Draft(this.device, replica.ports.rng, null);
+    fill({ ...this.work, replica }, draft);
+    const groups = draft.commits().flatMap((each) => each.map(({ bytes }) => bytes));
+    const needsEntry = [...draft.parents, ...draft.targets].some(
+      (node) => node !== null && newestStrongDependency(replica.view.record(node).strong) > 0,
+    );
+    const needed = hasWholePast ? 'all' : logsConcernedBy(replica, draft);
+    return { ...this.place(log, needed, needsEntry), groups };
   }
 
   commit(log: RunnerLog, node: NodeId | null): PlannedPlace {

@@ -315,6 +315,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         await live?.files.flush().catch(host.onError);
         return result;
       },
+      takeChunks: (chunks) => shared.store(undefined, rateLimiter).writeBlobs(chunks),
       withVoters: async (work) => {
         const running = (await host.voterCommitsFor?.(workspace)) ?? null;
         return withVoterCommits(this.context, shared, running, work);

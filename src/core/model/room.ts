@@ -57,7 +57,7 @@ export function checkRoom(room: Room, bytes: number, wholeBytes = bytes): void {
 
 const FREE_SPACE_HINT = say`${wn('stats')} names the largest files, and what ${shell`${wn('gc')} --old-versions`} can free; ${wn('gc')} frees what nothing uses`;
 
-function noRoomCause(quotaBytes: number | null): string {
+export function noRoomCause(quotaBytes: number | null): string {
   return quotaBytes === null
     ? 'the disk is full, except for a reserve'
     : `the workspace’s quota is ${sizeText(quotaBytes)}`;

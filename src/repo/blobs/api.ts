@@ -6,10 +6,11 @@ export {
   type BlobRef,
   type ChunkSpan,
   encodeBlobRef,
+  listOfChunks,
 } from './blobs.js';
-export { parseFormHead } from './forms.js';
+export { FormCodec, parseFormHead } from './forms.js';
 export { formForPeer } from './transfer.js';
-export { decodeChunkList, hashesInList } from './chunkLists.js';
+export { chunkOf, decodeChunkList, hashesInList } from './chunkLists.js';
 export {
   blobRefsInOps,
   blobWritesInOps,

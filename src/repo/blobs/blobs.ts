@@ -226,7 +226,7 @@ export class Blobs extends ChunkStore {
     const fingerprints = new Map<string, Uint8Array>();
     const packs = this.packWriter(size);
     let stored = 0;
-    let list: string | undefined;
+    let listed = listOfChunks([]);
     await packs.run(async () => {
       for await (const span of spans) {
         const { hash, start, length, fingerprint } = span;
@@ -244,16 +244,14 @@ export class Blobs extends ChunkStore {
           fingerprints.delete(oldest);
         }
       }
-      if (chunks.length <= INLINE_CHUNKS_MAX) return [];
-      const listed = encodeChunkList(chunks);
-      list = listed.list.hash;
-      return [...listed.parts, listed.list]
+      listed = listOfChunks(chunks);
+      return listed.lists
         .filter(({ hash }) => !this.holds(hash))
         .map((chunk) => encoder.encodeOn(chunk, listChunkOf(earlier)));
     });
     for (const [hash, fingerprint] of fingerprints)
       indexFingerprint(this.tables, hash, fingerprint);
-    return { size: stored, chunks: list === undefined ? chunks : { list } };
+    return { size: stored, chunks: listed.chunks };
   }
 
   /**
@@ -396,6 +394,15 @@ export class Blobs extends ChunkStore {
       else for (const hash of hashes) yield this.readUnchecked(hash) ?? this.read(hash);
     }
   }
+}
+
+/** How a reference names these chunks, and the further chunks that hold their list. */
+export function listOfChunks(
+  hashes: readonly string[],
+): Pick<BlobRef, 'chunks'> & { readonly lists: readonly Chunk[] } {
+  if (hashes.length <= INLINE_CHUNKS_MAX) return { chunks: hashes, lists: [] };
+  const { list, parts } = encodeChunkList(hashes);
+  return { chunks: { list: list.hash }, lists: [...parts, list] };
 }
 
 /** The chunk that lists a blob's chunks, if the blob has one. */

@@ -18,7 +18,7 @@ import { WHOLE_INLINE_BYTES_MAX } from '../scan/readContent.js';
 import { WN_IGNORE } from '../scan/ruleFiles.js';
 import { renderNode } from '../text/renderFile.js';
 import { fileFactsOf, type FileFacts } from '../text/taggedFiles.js';
-import { deleteOps, foldersFor } from './edit.js';
+import { deleteOps, foldersFor, type WorkCopyWithoutCommit } from './edit.js';
 import type { CommitOutcome, WorkCopy } from './workCopy.js';
 import { markedSalt } from '../../core/model/saltMarks.js';
 
@@ -29,6 +29,8 @@ export type ReleaseMark = (typeof RELEASE_MARKS)[number];
 export interface ExactFile extends FileFacts {
   /** Returns the value of the body, and stores its blob if it needs one. Absent for a folder. */
   readonly store?: (replica: Replica) => Promise<Value>;
+  /** The same value for a committed file, unless it must be stored first, as a text must. */
+  readonly storedBody?: () => Value | undefined;
 }
 
 /** By path. A folder comes before its entries. */
@@ -46,37 +48,49 @@ export function exactFilesAt(state: FoldedState, entries: Iterable<ViewEntry>): 
       entry.path,
       {
         ...fileFactsOf(state, entry),
-        ...(entry.type !== 'folder' && { store: (replica) => bodyOf(replica, state, entry) }),
+        ...(entry.type !== 'folder' && {
+          store: (replica) => bodyOf(replica, state, entry),
+          storedBody: () => storedBodyOf(state, entry),
+        }),
       } satisfies ExactFile,
     ]),
   );
 }
 
 /** A blob is only named, so its chunks needn't be in this copy. */
-async function bodyOf(
-  replica: Replica,
-  state: FoldedState,
-  { node, path }: ViewEntry,
-): Promise<Value> {
-  const content = state.view.content(node);
+function storedBodyOf({ view }: FoldedState, { node, path }: ViewEntry): Value | undefined {
+  const content = view.content(node);
   if (content.kind === 'blob') return encodeBlobRef(content.ref) as Value;
   if (content.kind === 'link') return content.target;
+  return content.kind === 'bytes' && isStoredInline(path, content.bytes)
+    ? content.bytes
+    : undefined;
+}
+
+async function bodyOf(replica: Replica, state: FoldedState, entry: ViewEntry): Promise<Value> {
+  const { node, path } = entry;
+  const stored = storedBodyOf(state, entry);
+  if (stored !== undefined) return stored;
   const shown = renderNode(state, node, path);
   const pieces = shown?.type === 'file' ? Array.from(shown.pieces(), (each) => each.slice()) : [];
   return storeExactContent(replica, path, Buffer.concat(pieces));
 }
 
 /**
- * Returns the value of the body. Even a small file becomes a blob, because each job fetches all commits,
- * and no blob. But a job must be able to read the ignore rules.
+ * Even a small file becomes a blob, because each temporary copy fetches all commits, and no blob. But
+ * it must be able to read the ignore rules.
  */
+export function isStoredInline(path: string, { byteLength }: Uint8Array): boolean {
+  return byteLength === 0 || (baseName(path) === WN_IGNORE && byteLength <= WHOLE_INLINE_BYTES_MAX);
+}
+
+/** Returns the value of the body. */
 export async function storeExactContent(
   replica: Replica,
   path: string,
   bytes: Uint8Array,
 ): Promise<Value> {
-  const isRules = baseName(path) === WN_IGNORE && bytes.byteLength <= WHOLE_INLINE_BYTES_MAX;
-  if (isRules || bytes.byteLength === 0) return bytes;
+  if (isStoredInline(path, bytes)) return bytes;
   return encodeBlobRef(await replica.blobs.storeSoon(bytes, blobAt(replica, path))) as Value;
 }
 
@@ -111,20 +125,38 @@ export async function commitExactFiles(
   message: string,
   mark: ReleaseMark = 'release',
 ): Promise<CommitOutcome> {
-  const { replica } = work;
-  const bodies = new Map<string, Value | undefined>();
-  await replica.transact(async () => {
-    await replica.blobs.withSharedPacks(async () => {
-      for (const path of paths) bodies.set(path, await wanted.get(path)?.store?.(replica));
-    });
-    await replica.flush(null);
-  }, work.lockTimeoutMs);
+  const bodies = await storeBodies(work, wanted, paths);
   return work.change(message, (draft) => {
     draft.beginSaltWith(markedSalt(mark));
     draft.takesSecrets = true;
-    const writer = new ExactWriter(work, draft);
-    for (const path of paths) writer.write(path, wanted.get(path), bodies.get(path));
+    fillExactFiles(work, draft, { wanted, paths }, bodies);
   });
+}
+
+export async function storeBodies(
+  { replica, lockTimeoutMs }: WorkCopy,
+  files: ExactFiles,
+  paths: readonly string[],
+): Promise<ReadonlyMap<string, Value | undefined>> {
+  const bodies = new Map<string, Value | undefined>();
+  await replica.transact(async () => {
+    await replica.blobs.withSharedPacks(async () => {
+      for (const path of paths) bodies.set(path, await files.get(path)?.store?.(replica));
+    });
+    await replica.flush(null);
+  }, lockTimeoutMs);
+  return bodies;
+}
+
+/** Adds the ops of `commitExactFiles`. */
+export function fillExactFiles(
+  work: WorkCopyWithoutCommit,
+  draft: OpSink,
+  { wanted, paths }: { readonly wanted: ExactFiles; readonly paths: readonly string[] },
+  bodies: ReadonlyMap<string, Value | undefined>,
+): void {
+  const writer = new ExactWriter(work, draft);
+  for (const path of paths) writer.write(path, wanted.get(path), bodies.get(path));
 }
 
 const RELEASE_FIRST = `make such files ordinary again with ${commandName('strong release')}`;
@@ -135,7 +167,7 @@ class ExactWriter {
   private readonly folders = new Map<string, NodeId>();
 
   constructor(
-    private readonly work: WorkCopy,
+    private readonly work: WorkCopyWithoutCommit,
     private readonly draft: OpSink,
   ) {}
 

@@ -4,8 +4,8 @@ import type { Replica } from '../../repo/replica.js';
 import {
   movesOfTag,
   type TagMove,
-  STORED_MOMENT_CODEC,
-  type StoredMoment,
+  TAG_STATE_CODEC,
+  type TagState,
   type TagPlace,
 } from '../../repo/tags/api.js';
 import { keyOfPath, PATH_KEY } from '../../repo/past/api.js';
@@ -79,8 +79,15 @@ export function messageWithRecord(title: string, record: MoveRecord): string {
 }
 
 /** Null for a move by hand, whose message may be any text. */
-export function recordOfMove(replica: Replica, move: TagMove | undefined): MoveRecord | null {
+export function recordOfMove(
+  replica: Replica,
+  move: Pick<TagMove, 'ref'> | undefined,
+): MoveRecord | null {
   const [message] = move ? replica.fold.groups.messagesOf(replica.history.commit(move.ref)) : [];
+  return recordInMessage(message);
+}
+
+export function recordInMessage(message: string | null | undefined): MoveRecord | null {
   const line = message?.split('\n').at(-1);
   if (line?.startsWith(RECORD_MARK) !== true) return null;
   const record = parseJson(line.slice(RECORD_MARK.length)) as MoveRecord | null;
@@ -97,13 +104,16 @@ export function recordOfMove(replica: Replica, move: TagMove | undefined): MoveR
   return fits ? record : null;
 }
 
-export function builtField(state: StoredMoment): Pick<ReleaseRecord, 'built'> {
-  return { built: toHex(encodeCanonical(STORED_MOMENT_CODEC.encode(state))) };
+export function builtField(state: TagState): Pick<ReleaseRecord, 'built'> {
+  return { built: toHex(encodeCanonical(TAG_STATE_CODEC.encode(state))) };
 }
 
 /** The state of a release, without the assets that it has kept from the previous build. Throws `invalid`. */
-export function builtStateOf({ state }: TagPlace, { built }: ReleaseRecord): StoredMoment {
-  return built === undefined ? state : STORED_MOMENT_CODEC.decode(decodeCanonical(fromHex(built)));
+export function builtStateOf(
+  { state }: Pick<TagPlace, 'state'>,
+  { built }: ReleaseRecord,
+): TagState {
+  return built === undefined ? state : TAG_STATE_CODEC.decode(decodeCanonical(fromHex(built)));
 }
 
 export type ReleasedPaths = Pick<ReleaseRecord, 'folder' | 'folders' | 'with' | 'keeps'>;

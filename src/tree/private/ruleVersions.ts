@@ -10,7 +10,7 @@ import { isPatternWithinLimits } from '../fields/patterns.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
 import { IgnoreRules } from '../scan/ignore.js';
 import { enterFolder, IGNORE_FILES, RulesSeen, type RuleReader } from '../scan/ruleFiles.js';
-import { unsyncedTest, type UnsyncedTest } from '../scan/unsynced.js';
+import { type UnsyncedTest, unsyncedTestOfRules } from '../scan/unsynced.js';
 import { wereSeenAsWritten, type KnownRules } from './record.js';
 
 /** One version of all rules of a workspace. Reads a folder's files when a path first needs them. */
@@ -25,7 +25,7 @@ export class RuleVersion {
     private readonly root: () => IgnoreRules,
     asWritten = false,
   ) {
-    this.isUnsynced = unsyncedTest(dir, read, asWritten);
+    this.isUnsynced = unsyncedTestOfRules(dir, read, asWritten);
   }
 
   /** Judges a new path, whose folders aren't ignored. */
@@ -82,7 +82,9 @@ export class RuleVersions {
       ? new RuleVersion(dir, (path) => this.known.get(path), oldRoot, true)
       : null;
     this.wasUnsyncedAsWritten =
-      rules === null ? unsyncedTest(dir, this.readNow, true) : this.beforeUpgrade?.isUnsynced;
+      rules === null
+        ? unsyncedTestOfRules(dir, this.readNow, true)
+        : this.beforeUpgrade?.isUnsynced;
     this.started = new RuleVersion(
       dir,
       (path) => this.startingText(path, this.known.get(path), this.readNow(path)),

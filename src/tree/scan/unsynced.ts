@@ -14,10 +14,14 @@ import type { ScanResult } from './scan.js';
 
 export type UnsyncedTest = (item: { readonly path: string; readonly type: string }) => boolean;
 
+export function unsyncedTest(dir: WorkDir): UnsyncedTest {
+  return unsyncedTestOfRules(dir, (path) => readRuleFile(dir, path).text);
+}
+
 /** `read` gives the text of an ignore file. Each is read once, when a path first needs it. */
-export function unsyncedTest(
-  dir: WorkDir,
-  read = (path: string): string | undefined => readRuleFile(dir, path).text,
+export function unsyncedTestOfRules(
+  dir: Pick<WorkDir, 'rulesIgnoreCase'>,
+  read: (path: string) => string | undefined,
   asWritten = false,
 ): UnsyncedTest {
   /** The rules inside each folder; null if the folder is ignored. */

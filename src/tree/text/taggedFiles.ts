@@ -52,8 +52,15 @@ export function openState(replica: ReplicaState, state: StoredMoment): StateAtMo
 
 /** Equal for equal paths, modes and contents, whatever their history. Needs no chunks. */
 export function hashOfFiles(state: FoldedState): string {
+  return hashOfListing(
+    Iterator.from(state.view.walk()).map((entry) => [entry.path, fileFactsOf(state, entry)]),
+  );
+}
+
+/** `files` are in the order of `View.walk`. */
+export function hashOfListing(files: Iterable<readonly [path: string, FileFacts]>): string {
   const all = hasher('wn/tagged-files/1');
-  for (const entry of state.view.walk()) all.update(encodeCanonical(partsOf(state, entry)));
+  for (const [path, facts] of files) all.update(encodeCanonical(partsOf(path, facts)));
   return all.hex();
 }
 
@@ -78,10 +85,9 @@ export function fileFactsOf(state: FoldedState, { node, path, type }: ViewEntry)
   };
 }
 
-function partsOf(state: FoldedState, entry: ViewEntry): Canonical {
-  const { type, hash, isExecutable, isPrivate } = fileFactsOf(state, entry);
+function partsOf(path: string, { type, hash, isExecutable, isPrivate }: FileFacts): Canonical {
   const mode = (isExecutable ? 1 : 0) + (isPrivate ? 2 : 0);
-  return [entry.path, NODE_TYPES.indexOf(type), mode, hash === '' ? null : fromHex(hash)];
+  return [path, NODE_TYPES.indexOf(type), mode, hash === '' ? null : fromHex(hash)];
 }
 
 /** The large contents of a state that aren't all here. */

@@ -10,7 +10,7 @@ import { baseName } from '../paths/names.js';
 import { isSideFile } from '../scan/temporaryNames.js';
 import { keptNodes, readPrivateRecord } from '../private/record.js';
 import { readRuleFile, WN_IGNORE } from '../scan/ruleFiles.js';
-import { unsyncedTest, type UnsyncedTest } from '../scan/unsynced.js';
+import { unsyncedTest, type UnsyncedTest, unsyncedTestOfRules } from '../scan/unsynced.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import { statOf } from './onDisk.js';
@@ -23,7 +23,7 @@ type Places = Omit<WritePlanInput, 'schema'>;
 
 /** Judges by the ignore files as they will be once the view is written. */
 export function namedAfterWriting({ replica, dir, state }: Places): UnsyncedTest {
-  return unsyncedTest(dir, (path) => {
+  return unsyncedTestOfRules(dir, (path) => {
     const [{ text, linked }, known] = [readRuleFile(dir, path), state.entries.get(path)];
     const incoming = committedFile(replica, path);
     if (incoming?.hash === known?.hash || (linked && incoming === null)) return text;
@@ -46,7 +46,7 @@ export function unsyncedAfterWriting(places: Places): UnsyncedTest {
 export function namedOnlyAfterEntry(places: Places, index: number): UnsyncedTest {
   const { replica, dir } = places;
   const then = stateAtFrontier(replica, frontierBeforeEntry(replica, index), index);
-  const wasNamed = unsyncedTest(dir, (path) => textOf(committedFile(then, path)));
+  const wasNamed = unsyncedTestOfRules(dir, (path) => textOf(committedFile(then, path)));
   const [willBeNamed, isNamed] = [namedAfterWriting(places), unsyncedTest(dir)];
   return (item) => willBeNamed(item) && !isNamed(item) && !wasNamed(item);
 }
@@ -73,7 +73,7 @@ export function unsyncedInWorkspace({
   replica,
   dir,
 }: Pick<Places, 'replica' | 'dir'>): UnsyncedTest {
-  return unsyncedTest(dir, (path) => textOf(committedFile(replica, path)));
+  return unsyncedTestOfRules(dir, (path) => textOf(committedFile(replica, path)));
 }
 
 function textOf(file: RenderedFile | null): string {
