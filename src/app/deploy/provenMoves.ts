@@ -76,7 +76,9 @@ export function isProvenReturn(
   const isInUse = ({ tag, record: last }: ShownMove): boolean =>
     tag === move.tag && last?.tags.at(-1) === run.tags.at(-1);
   if (!run.tags.includes(move.tag) && !evidence.moves.some(isInUse)) return false;
-  const sources = movesFor(move, run, evidence).filter((each) => each.record?.run !== run.run);
+  const sources = movesFor(move, run, evidence).filter(
+    (each) => each.record?.step !== 'release' || each.record.run !== run.run,
+  );
   if (record.step === 'return')
     return sources.some(({ state }) => isDeepStrictEqual(plain(state), plain(move.state)));
   if (record.step !== 'release' || undone === undefined) return false;

@@ -231,9 +231,9 @@ export class DeployAtAnchors implements DeployRoute {
     question: RunnerQuestion<Call>,
     read?: (answer: RunnerAnswer<Call>) => Result,
   ): Promise<Result> {
-    const { access, options } = this;
-    await access.reach(true, options.timeoutMs);
-    return access.anchors.call(call, question, options, read).catch(throwIfForCopy);
+    const [{ access }, { timeoutMs }] = [this, this.options];
+    await access.reach(true, timeoutMs);
+    return access.anchors.call(call, question, { timeoutMs }, read).catch(throwIfForCopy);
   }
 
   private verified(sent: SentEvidence): MoveEvidence {

@@ -41,7 +41,7 @@ function verifyMove({ ticket, caps }: Runner, signed: SignedMove): ShownMove | n
     .find((each) => moveInOp(each?.ops[0] ?? null) !== null);
   const move = moveInOp(group?.ops[0] ?? null);
   if (!group || !move?.state) throw wrongPlan();
-  const shown = signed.caps.map(({ cap, sig }) => decodeCap(cap, sig ?? new Uint8Array(64)));
+  const shown = signed.caps.map(({ cap, sig }) => decodeCap(cap, sig));
   const view = { ...withExtraCaps(capLookupFromChain(caps), shown), isRevoked: () => false };
   const right = authorizeSession(header.dev, move.cap, view, hlcMs(header.hlc));
   if (!right.ok) return null;

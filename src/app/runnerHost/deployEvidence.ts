@@ -21,6 +21,7 @@ import type { Planner, SourcedMove } from '../deploy/planner.js';
 import type { MoveEvidence, ShownMove } from '../deploy/provenMoves.js';
 import { lastDecision } from '../history/moveTag.js';
 import { onlyInCopy, type SentEvidence, type SignedMove } from './deployCalls.js';
+import { signedLinksOf } from '../../caps/attenuate.js';
 
 /** A later commit's signature vouches for an unsigned one. */
 const UNSIGNED_COMMITS_MAX = 64;
@@ -128,7 +129,9 @@ function signedMoveAt(replica: Replica, ref: CommitRef): Omit<SignedMove, 'isNew
   const payloads = commits.map((commit, at) =>
     encodePayload(commit, { prev: commit.header.prev, cap: commits[at - 1]?.header.cap ?? null }),
   );
-  const caps = (authority.chainOf(moveInCommit(replica, ref)!.cap) ?? []).map(encodeSignedCap);
+  const caps = signedLinksOf(authority.chainOf(moveInCommit(replica, ref)!.cap) ?? []).map(
+    encodeSignedCap,
+  );
   return { device, epoch, seq, prev, cap: cap!, payloads, caps };
 }
 
