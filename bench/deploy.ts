@@ -1,18 +1,19 @@
 /**
  * `npm run bench:deploy` measures what a job's release costs. `2000` and `20000` release that many files,
- * beside the last release of wn. `history` makes 300 releases, and takes the last one back.
+ * beside the last release of wn. `history` makes 300 releases of 300 pages, and `long` 3,000 of one page.
+ * Both compare the last release, promotion and undo with the first ones.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorProcess } from '../test/support/anchor.js';
 import { Device } from '../test/support/device.js';
 import { launcherOf } from '../test/support/release.js';
 import { DelayProxy } from './delayProxy.js';
 import { earlierProgram, whyNoEarlierProgram } from './earlierProgram.js';
-import { COLD, medianSample, row, run, type Row, type Sample } from './measure.js';
+import { COLD, median, medianSample, row, run, type Row, type Sample } from './measure.js';
 import { measureSection, needing } from './results.js';
 
 const WN = join(import.meta.dirname, '../bin/wn.js');
@@ -22,10 +23,13 @@ const TAGS = ['canary', 'live'];
 const CHANGED = 10;
 const RUNS = 5;
 
-const HISTORY = { releases: 300, pages: 300 };
+/** Each figure of a history is the median of so many jobs. */
+const ROUNDS = 3;
+const EARLY_RELEASE = 4;
 
 interface JobCost extends Sample {
   readonly bytes: number;
+  readonly anchorCpuMs: number;
 }
 
 /** A workspace at an anchor, with one server for each given tag. */
@@ -73,12 +77,7 @@ class Site {
   }
 
   /** Runs a shell line on a fresh runner. It doesn't block, because the proxy is in this process. */
-  async job(
-    line: string,
-    build: number,
-    write: (dist: string) => void,
-    exit = 0,
-  ): Promise<JobCost> {
+  async job(line: string, build: number, write: (dist: string) => void): Promise<JobCost> {
     const cwd = mkdtempSync(join(this.top, 'runner-'));
     write(join(cwd, 'dist'));
     const WN_TICKET = readFileSync(join(this.top, 'ticket'), 'utf8').trim();
@@ -89,16 +88,26 @@ class Site {
       BUILD: `${build}`,
       WN_HOME: join(cwd, 'home'),
     };
-    const before = this.proxy.bytes;
+    const [before, anchorBeforeMs] = [this.proxy.bytes, this.anchorCpuMs()];
     const timed = ['-f', '%e %U %S %M', '-o', 'used', 'sh', '-c', `${line} > said 2>&1`];
     const [status] = (await once(spawn('/usr/bin/time', timed, { cwd, env }), 'exit')) as [number];
     const read = (name: string): string => readFileSync(join(cwd, name), 'utf8');
-    if (status !== exit) throw new Error(`${line} has ended with ${status}: ${read('said')}`);
+    if (status !== 0) throw new Error(`${line} has ended with ${status}: ${read('said')}`);
     const used = read('used').trimEnd().split('\n').at(-1)!;
     const [wall = 0, user = 0, sys = 0, kib = 0] = used.split(' ').map(Number);
     rmSync(cwd, { recursive: true });
     const bytes = this.proxy.bytes - before;
-    return { wallMs: wall * 1_000, cpuMs: (user + sys) * 1_000, rssMiB: kib / 1_024, bytes };
+    const anchorCpuMs = this.anchorCpuMs() - anchorBeforeMs;
+    const cpuMs = (user + sys) * 1_000;
+    return { wallMs: wall * 1_000, cpuMs, rssMiB: kib / 1_024, bytes, anchorCpuMs };
+  }
+
+  /** Linux counts each thread's time in nanoseconds. */
+  private anchorCpuMs(): number {
+    const tasks = `/proc/${this.anchor!.pid}/task`;
+    return readdirSync(tasks)
+      .map((task) => parseInt(readFileSync(join(tasks, task, 'schedstat'), 'utf8'), 10) / 1e6)
+      .reduce((sum, ms) => sum + ms);
   }
 
   async stop(): Promise<void> {
@@ -151,58 +160,57 @@ async function deployRows(folder: string, files: number): Promise<Row[]> {
 }
 
 /** Pages of 2 KB that can't be compressed much, and that all name the build's script. */
-function writeSmallPages(folder: string, build: number): void {
+function writeSmallPages(folder: string, build: number, pages: number): void {
   mkdirSync(folder);
-  for (let page = 0; page < HISTORY.pages; page++) {
+  for (let page = 0; page < pages; page++) {
     const text = createHash('shake128', { outputLength: 1_500 }).update(`${page}`).digest('base64');
     writeFileSync(join(folder, `${page}.html`), `<script src="app.${build}.js"></script>${text}\n`);
   }
 }
 
-async function historyRows(folder: string): Promise<Row[]> {
-  const { releases, pages } = HISTORY;
+const KINDS = ['release', 'promotion', 'undo'] as const;
+type RoundCosts = Record<(typeof KINDS)[number], JobCost[]>;
+
+async function historyRows(folder: string, releases: number, pages: number): Promise<Row[]> {
   const site = new Site(folder, WN);
-  const job = (line: string, build: number, exit = 0): Promise<JobCost> =>
-    site.job(
-      `${line} --wait 0 --timeout 120s`,
-      build,
-      (dist) => writeSmallPages(dist, build),
-      exit,
+  let last = 0;
+  const job = (words: string): Promise<JobCost> =>
+    site.job(`wn deploy ${words} --ticket env:WN_TICKET --wait 0 --timeout 120s`, last, (dist) =>
+      writeSmallPages(dist, last, pages),
     );
-  const withTraffic = (cost: JobCost): string =>
-    `${shown(cost)}, ${(cost.bytes / 1e6).toFixed(1)} MB`;
+  const both = TAGS.map((tag) => `--tag ${tag}`).join(' ');
+  const release = (tags: string): Promise<JobCost> => {
+    last += 1;
+    return job(`dist --to site --build "$BUILD" ${tags}`);
+  };
+  const measureAt = async (number: number): Promise<RoundCosts> => {
+    const costs: RoundCosts = { release: [], promotion: [], undo: [] };
+    for (let left = number - 1 - last; left > 0; left--) await release(both);
+    for (let round = 0; round < ROUNDS; round++) costs.release.push(await release(both));
+    for (let round = 0; round < ROUNDS; round++) {
+      await release('--tag canary');
+      costs.promotion.push(await job('--build "$BUILD"'));
+      costs.undo.push(await job(`--undo "$BUILD" ${both}`));
+    }
+    return costs;
+  };
+  const MEASURES: Readonly<Record<string, readonly [(cost: JobCost) => number, string]>> = {
+    'the runner’s CPU time': [({ cpuMs }) => cpuMs, 'ms'],
+    'the runner’s memory': [({ rssMiB }) => rssMiB, 'MiB'],
+    traffic: [({ bytes }) => bytes / 1_000, 'KB'],
+    'the anchor’s CPU time': [({ anchorCpuMs }) => anchorCpuMs, 'ms'],
+  };
   try {
     await site.start([]);
-    const costs: JobCost[] = [];
-    for (let build = 1; build <= releases; build++) {
-      costs.push(await job(DEPLOY, build));
-      if (build % 10 === 0) console.error(`release ${build}: ${withTraffic(costs.at(-1)!)}`);
-    }
-    const third = costs[2]!;
-    const last = costs.at(-1)!;
-    const added = (last.bytes - third.bytes) / (releases - 3) / pages;
-    const besideLast = (measure: string, cost: JobCost): Row =>
-      row(measure, withTraffic(cost), `release ${releases}`, cost.cpuMs / last.cpuMs);
-    const undo = DEPLOY.replace('dist --to site --build', '--undo');
-    return [
-      row(
-        `release ${releases} of ${pages} pages`,
-        withTraffic(last),
-        `release 3: ${withTraffic(third)}`,
-        last.cpuMs / third.cpuMs,
-      ),
-      row(
-        'traffic for each changed file of an earlier release',
-        `${Math.round(added)} bytes`,
-        'the limit of 300',
-        added / 300,
-      ),
-      besideLast(`undoing release ${releases}`, await job(undo, releases)),
-      besideLast(
-        'a release that fails its test',
-        await job(`${DEPLOY} --test false`, releases + 1, 3),
-      ),
-    ];
+    const [early, late] = [await measureAt(EARLY_RELEASE), await measureAt(releases)];
+    return KINDS.flatMap((kind) =>
+      Object.entries(MEASURES).map(([name, [pick, unit]]) => {
+        const [first, now] = [early, late].map((costs) => median(costs[kind].map(pick)));
+        const measure = `${kind} at release ${releases} of ${pages} pages: ${name}`;
+        const before = `at release ${EARLY_RELEASE}: ${Math.round(first!)} ${unit}`;
+        return row(measure, `${Math.round(now!)} ${unit}`, before, now! / first!);
+      }),
+    );
   } finally {
     await site.stop();
   }
@@ -214,6 +222,7 @@ await measureSection(
   {
     2000: needing([whyNoEarlierProgram], (folder) => deployRows(folder, 2_000)),
     20000: needing([whyNoEarlierProgram], (folder) => deployRows(folder, 20_000)),
-    history: historyRows,
+    history: (folder) => historyRows(folder, 300, 300),
+    long: (folder) => historyRows(folder, 3_000, 1),
   },
 );

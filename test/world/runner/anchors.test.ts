@@ -2,64 +2,14 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  decodeAnswer,
-  decodeCall,
-  encodeAnswer,
-  type RunnerCall,
-} from '../../../src/app/runnerHost/calls.js';
 import { decodeRequest, encodeRequest } from '../../../src/consensus/strong/request.js';
 import type { Request } from '../../../src/consensus/strong/types.js';
-import { overrideChannel } from '../../../src/core/channels.js';
-import { decodeCanonical, encodeCanonical } from '../../../src/core/encoding/canonical.js';
-import { orNull } from '../../../src/core/errors.js';
 import type { Json } from '../../commands/machine.js';
 import { inWorld } from '../load.js';
-import type { SimWorld } from '../world.js';
 import { setUp } from './places.js';
+import { tap } from './tap.js';
 
 const DRAW = ['set', 'counters.md', 'build++', '--strong'];
-
-/** Counts what the machine `job` sends and receives. `change` may replace answers, or lose them with null. */
-function tap(world: SimWorld) {
-  const wire = {
-    bytes: 0,
-    calls: [] as RunnerCall[],
-    change: null as ((call: RunnerCall, answer: Json) => Json) | null,
-  };
-  const of = world.network.of.bind(world.network);
-  world.network.of = (process) => {
-    const network = of(process);
-    if (process.machine !== 'job') return network;
-    const dial: typeof network.dial = async (...args) => {
-      const connection = await network.dial(...args);
-      const { channel } = connection;
-      let asked: RunnerCall | undefined;
-      const send = (frame: Uint8Array): Promise<void> => {
-        wire.bytes += frame.byteLength;
-        asked = orNull(() => decodeCall(decodeCanonical(frame.subarray(1))))?.call;
-        if (asked) wire.calls.push(asked);
-        return channel.send(frame);
-      };
-      async function* frames(): AsyncGenerator<Uint8Array> {
-        for await (const frame of channel.frames()) {
-          wire.bytes += frame.byteLength;
-          const call = frame.byteLength < 100_000 && wire.change !== null && asked;
-          const answer = call && decodeAnswer(call, decodeCanonical(frame.subarray(1)));
-          if (!call || answer instanceof Error) yield frame;
-          else {
-            const changed = wire.change!(call, answer);
-            if (changed === null) return;
-            yield Buffer.concat([Uint8Array.of(0), encodeCanonical(encodeAnswer(call, changed))]);
-          }
-        }
-      }
-      return { ...connection, channel: overrideChannel(channel, { send, frames }) };
-    };
-    return { ...network, dial };
-  };
-  return wire;
-}
 
 const withRequest = (plan: Json, change: (request: Request) => Partial<Request>): Json => {
   const request = decodeRequest(plan.draft);
