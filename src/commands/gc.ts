@@ -1,6 +1,7 @@
 /** Compacts the repository's files to save disk space. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { packRepository } from '../app/copies/maintenance.js';
+import { blobsOfOwnReleases } from '../app/delivery/ownReport.js';
 import { namesInProse } from '../app/results/inWords.js';
 import { countWithNoun } from '../app/results/counted.js';
 import type { CompactionResult } from '../repo/upkeep/api.js';
@@ -28,7 +29,8 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
     'anchor or a storage has them. To be sure of that, wn pulls, and downloads them once more. ' +
     'Other devices don’t count. If some have to stay, wn exits with 3. wn restore fetches a ' +
     'dropped version again. In the folders of the setting receive.without, wn drops the current ' +
-    'versions, too.';
+    'versions, too. A copy that follows a tag drops old versions of any size, but keeps the ' +
+    'release that it shows, and the one before.';
   static override readonly flags = {
     'old-versions': Flags.duration({
       description: 'Drop versions that were replaced or deleted at least this long ago; 0 for all.',
@@ -44,7 +46,9 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
     const ageMs = this.flags['old-versions'];
     if (ageMs === undefined) return packed;
     const repository = await this.repository();
-    const oldVersions = await dropOldVersions(this.context, repository, ageMs);
+    const oldVersions = await dropOldVersions(this.context, repository, ageMs, () =>
+      blobsOfOwnReleases(repository),
+    );
     const result = { ...packed, oldVersions };
     if (oldVersions.keptAt !== undefined) {
       await this.notice(

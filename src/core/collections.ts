@@ -97,8 +97,7 @@ export class RecentCache<K, V> {
   }
 
   set(key: K, value: V): void {
-    if (this.freshWeight >= this.least)
-      [this.old, this.fresh, this.freshWeight] = [this.fresh, new Map<K, V>(), 0];
+    if (this.freshWeight >= this.least) this.dropUnused();
     if (!this.fresh.has(key)) this.freshWeight += this.weightOf(value);
     this.fresh.set(key, value);
   }
@@ -107,6 +106,12 @@ export class RecentCache<K, V> {
     let value = this.get(key);
     if (value === undefined) this.set(key, (value = make()));
     return value;
+  }
+
+  /** Begins a generation, which drops what wasn't used in the last one. True if entries remain. */
+  dropUnused(): boolean {
+    [this.old, this.fresh, this.freshWeight] = [this.fresh, new Map<K, V>(), 0];
+    return this.old.size > 0;
   }
 
   delete(key: K): void {

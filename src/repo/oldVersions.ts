@@ -8,12 +8,14 @@ import { unlessDamaged } from '../core/errors.js';
 import { chunkHashesUnder, type ChunkOrList, type WantedOldChunk } from './blobs/wanted.js';
 import type { Config, JoinCredentials } from './config/configFiles.js';
 import { followedTagName } from './config/setting.js';
+import { key } from './index/tables.js';
 import { omitsFolders } from './omittedFolders.js';
 import type { Replica } from './replica.js';
 
 /**
  * True for a runner, and for a copy that follows a tag or leaves folders out. Nobody relies on these
- * for the history. So they begin without old versions, whoever has them, and ask no keeper.
+ * for the history. So they begin without old versions of large files, whoever has them, and also leave
+ * those of small files to a keeper.
  */
 export function isPartialCopy(config: Config, joining: JoinCredentials | null): boolean {
   const own = joining?.caps.at(-1);
@@ -37,8 +39,9 @@ export class OldVersionStore {
 
   /** The wanted chunks that this copy does without if a keeper has them. */
   skippable(): readonly WantedOldChunk[] {
-    const { config, ports, wanted, isPartialCopy: isPartial } = this.replica;
-    if (isPartial || ports.isBare === true || config.keepsOldVersions === true) return [];
+    const { config, ports, wanted } = this.replica;
+    if (omitsFolders(config) || ports.isBare === true || config.keepsOldVersions === true)
+      return [];
     // A damaged commit must not stop the exchange that heals it.
     return unlessDamaged(() => wanted.ofOldVersions()) ?? [];
   }
@@ -62,6 +65,12 @@ export class OldVersionStore {
 
   holds(chunk: ChunkOrList): boolean {
     return holdsWhole(this.replica, chunk);
+  }
+
+  /** `id` is the beginning of a chunk's hash. */
+  holdsId(id: string): boolean {
+    const { tables, blobs } = this.replica;
+    return tables.suffixes(key.packed(id)).some((rest) => blobs.holds(id + rest));
   }
 }
 

@@ -2,7 +2,6 @@
  * The state of one device's copy of a workspace: logs, index and fold. `Replica` adds the lock and
  * writing. Code that only reads takes this type.
  */
-import { LARGE_FILE_BYTES } from '../core/limits.js';
 import { checkCommit, type Commit } from '../core/model/commit.js';
 import type { WnError } from '../core/errors.js';
 import { rootNode, type DeviceId, type NodeId } from '../core/model/ids.js';
@@ -12,7 +11,8 @@ import type { DiamondTypes } from '../crdt/text/diamond.js';
 import { PurgeOrders } from './history/purgeOrders.js';
 import { Authority } from './rights/authority.js';
 import { Blobs } from './blobs/blobs.js';
-import { MissingChunkTracker } from './blobs/wanted.js';
+import { ArrivingBuilds } from './blobs/arrivingBuilds.js';
+import { currentBlobRefs, MissingChunkTracker } from './blobs/wanted.js';
 import type { Config } from './config/configFiles.js';
 import { KnownDamage } from './damage/record.js';
 import { Fold } from './fold/fold.js';
@@ -70,6 +70,8 @@ export class ReplicaState {
   readonly authority: Authority;
   readonly blobs: Blobs;
   readonly wanted: MissingChunkTracker;
+  /** Null unless this is an anchor's copy. */
+  readonly arrivingBuilds: ArrivingBuilds | null;
   readonly strong: StrongLog;
   readonly purges: PurgeOrders;
   readonly knownDamage: KnownDamage;
@@ -105,9 +107,11 @@ export class ReplicaState {
       oldVersionsUpToMs: () =>
         omitsFolders(this.settings) ? Infinity : this.settings.oldVersionsUpToMs,
       isPartialCopy: () => this.isPartialCopy,
-      largeFileBytes: () => (omitsFolders(this.settings) ? 0 : LARGE_FILE_BYTES),
+      omitsFolders: () => omitsFolders(this.settings),
       omitted: () => new OmittedFolders(this),
     });
+    const shownBlobsOf = (node: NodeId) => currentBlobRefs(this.fold.node(node));
+    this.arrivingBuilds = ports.isBare ? new ArrivingBuilds(this.blobs, shownBlobsOf) : null;
     this.strong = new StrongLog(tables, this.fold, this.wanted, this.history);
     this.view = new View(this.history, this.fold, this.blobs, ws);
   }

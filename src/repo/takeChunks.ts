@@ -22,9 +22,16 @@ export async function takeChunks(replica: Replica, received: readonly Chunk[]): 
 }
 
 /** Writes without the lock, so that a slow disk holds up no commit. */
-async function storeChecked(replica: Replica, chunks: readonly CheckedChunk[]): Promise<void> {
-  const { blobs, wanted, tables } = replica;
+async function storeChecked(replica: Replica, received: readonly CheckedChunk[]): Promise<void> {
+  const { blobs, wanted, tables, arrivingBuilds } = replica;
   const { storage } = replica.ports;
+  /** A repack would find no better form for these. */
+  const encoded = new Set<string>();
+  const chunks = received.map((chunk) => {
+    const ofBuild = arrivingBuilds?.encode(chunk);
+    if (ofBuild) encoded.add(chunk.hash);
+    return ofBuild ?? chunk;
+  });
   const forms = formsToStore(blobs, chunks);
   if (forms.some(({ isForm }) => isForm) && !hasFormsMark(storage))
     await replica.transact(() => markForms(storage));
@@ -34,7 +41,8 @@ async function storeChecked(replica: Replica, chunks: readonly CheckedChunk[]): 
       const file = written.packed[0]?.file ?? (written.single && singleChunkPath(written.single));
       if (file === undefined || storage.readSync(file, 0, 0) === null) return;
       blobs.note(written);
-      const hasRaw = written.packed.length === 0 || written.packed.some(({ form }) => !form);
+      const raw = written.packed.flatMap(({ hash, form }) => (form ? [] : hash));
+      const hasRaw = raw.concat(written.single ?? []).some((hash) => !encoded.has(hash));
       if (hasRaw) tables.put(key.unpacked(file), utf8(file));
       replica.hasTakenRawChunks ||= hasRaw;
     };

@@ -52,6 +52,7 @@ export const THRESHOLDS = {
   },
   'crdt/text/versions.ts': { STATES_MAX: SOME },
 
+  'repo/blobs/arrivingBuilds.ts': { AWAITED_CHUNKS_MIN: FEW, ENCODERS_MIN: [1, 2] },
   'repo/blobs/blobs.ts': {
     FINGERPRINTED_BYTES_MIN: BYTES,
     SHARING_BYTES_MAX: BYTES,
@@ -232,7 +233,7 @@ export const KEPT_REAL = {
     'sync/chunkFlow.ts': 'WINDOW_BYTES_MIN PIECES_PER_WINDOW',
     'sync/lan/neighbours.ts': 'ADDRESSES_PER_ANNOUNCEMENT_MAX',
     'sync/reports/store.ts': 'PLACES_PER_DEVICE_MAX',
-    'sync/session/frames.ts': 'REPORTS_PER_MESSAGE_MAX HOLDS_PER_PAGE',
+    'sync/session/frames.ts': 'REPORTS_PER_MESSAGE_MAX HOLDS_PER_PAGE HOLDS_IDS_PER_PAGE',
     'sync/storage/startingPoints.ts': 'PIECES_PER_SEGMENT',
   },
   'changes what a command keeps or shows': {
@@ -266,7 +267,7 @@ export const KEPT_REAL = {
     'core/limits.ts': 'RENEWALS_PER_LEASE',
     'core/silenceTimer.ts': 'CHECKS_PER_LIMIT',
     'repo/blobs/delta.ts': 'BYTES_PER_BASE_MIN',
-    'repo/blobs/versionEncoder.ts': 'SEARCHED_PER_FAILURE',
+    'repo/blobs/versionEncoder.ts': 'SEARCHED_PER_FAILURE SEARCHED_WITHOUT_PLACE',
     'repo/draft.ts': 'SMALL_OP_BYTES',
     'repo/fold/textPatch.ts': 'REACH_PER_SKIP',
     'repo/forks/repeat.ts': 'BYTES_PER_MARK',

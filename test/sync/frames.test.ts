@@ -77,6 +77,8 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
   }),
   fc.constant({ type: 'ask' as const }),
   fc.constant({ type: 'keeps' as const }),
+  fc.constant({ type: 'takesIds' as const }),
+  fc.record({ type: fc.constant('holdsIds' as const), ids: bytesOf(12) }),
   fc.record({ type: fc.constant('received' as const), bytes: fc.maxSafeNat() }),
   fc.record({
     type: fc.constant('piece' as const),
@@ -294,6 +296,8 @@ const NUMBER = {
   waiting: 157,
   holds: 158,
   held: 159,
+  takesIds: 160,
+  holdsIds: 161,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

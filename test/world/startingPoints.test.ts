@@ -98,6 +98,8 @@ for (const place of PLACES) {
         const { desk, build, joined } = await setUp(world, place, { isLarge: true });
         const [second, third] = [await build('second'), await build('third')];
         assert.deepEqual([second.hasSkipped, third.hasSkipped, third.number], [true, true, 3]);
+        // The first version of small.bin stays where it is.
+        assert.equal((await third.runner.ok('stats')).largeFiles.versionsNotHere, 1);
         await desk.ok('sync');
         for (const file of ['small.bin', 'large.bin', 'long.txt', 'builds/second.txt'])
           assert.deepEqual(

@@ -10,7 +10,7 @@ import { SYSTEM } from '../../node/system/current.js';
 import { markFollowing, type SettingName, type SettingValue } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
 import { distrustMarkOf } from '../../repo/trustedCommands.js';
-import { fetchTaggedBlobs } from '../remotes/oldVersions.js';
+import { fetchTaggedBlobs, wantSmallVersionsAgain } from '../remotes/oldVersions.js';
 import { unwrittenText } from '../results/committed.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -46,6 +46,7 @@ export async function storeSettings(
   const tag = changes['receive.tag'];
   await replica.transact(async () => {
     if (tag != null) await markFollowing(storage, true);
+    if (tag === null) await wantSmallVersionsAgain(replica);
     await replica.configure((config) => {
       const settings = { ...config.settings };
       for (const [name, value] of Object.entries(changes)) {

@@ -2,11 +2,12 @@
  * What this copy has done with the commits that it got. It is read from what the last update, the
  * publisher and the hook have recorded, so that any process can report it, and at any moment.
  */
-import { rethrowIfBug, unlessDamaged, WnError } from '../../core/errors.js';
+import { orNull, rethrowIfBug, unlessDamaged, WnError } from '../../core/errors.js';
 import { printTextsIn } from '../../core/phrase.js';
+import type { BlobRef } from '../../repo/blobs/api.js';
 import { followedTagName, settingOf } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
-import { findTag } from '../../repo/tags/api.js';
+import { findTag, movesOfTag } from '../../repo/tags/api.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import type { FileTrouble, OwnDelivery } from '../../sync/reports/exchange.js';
 import {
@@ -23,6 +24,7 @@ import {
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { lastWrite, type WriteResult } from '../../tree/follow/writtenMove.js';
 import { awaitedConflict } from '../../tree/hold/heldFiles.js';
+import { openState } from '../../tree/text/taggedFiles.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { PASSING } from '../workspace/arrivals.js';
 import type { Repository } from '../workspace/repository.js';
@@ -75,6 +77,27 @@ export async function tryAnnounce(
   // Spares all other copies the search in their logs.
   if ((repository.own.followed.name ?? lastOwnReport(repository)?.tag ?? null) !== null)
     await announceFollowedTag(repository, lockTimeoutMs).catch(rethrowIfBug);
+}
+
+/**
+ * The blobs of the state that the followed tag names, and of the last two releases that this server
+ * took. It keeps them, so that it can go back without a network.
+ */
+export function blobsOfOwnReleases(repository: Repository): readonly BlobRef[] {
+  const { replica, own } = repository;
+  const tag = own.followed.name === null ? null : findTag(replica, own.followed.name);
+  if (tag === null) return [];
+  const taken = (lastOwnReport(repository)?.tried ?? []).filter(({ wasTaken }) => wasTaken);
+  const unfound = new Set(taken.slice(0, 2).map(({ state }) => state));
+  const states = [tag.state];
+  for (const { state } of movesOfTag(replica, tag.name)) {
+    if (state !== null && unfound.delete(statePrefix(state.id))) states.push(state);
+    if (unfound.size === 0) break;
+  }
+  return states.flatMap((state) => {
+    const view = orNull(() => openState(replica, state))?.view;
+    return [...(view?.walk() ?? [])].flatMap(({ node }) => view?.blobOf(node) ?? []);
+  });
 }
 
 function lastOwnReport(repository: Repository): SignedReport | null {

@@ -8,6 +8,8 @@ import { dueRepack, repack } from '../../repo/upkeep/api.js';
 import { interruptedError } from '../workspace/failure.js';
 
 const IDLE_MS = 2_000;
+/** A few builds can double the size of an anchor's index. Compacting it after each would take too long. */
+const REST_MS = 30_000;
 
 /** Returns a function that stops this, and waits for a compression that has begun. */
 export function compressWhenIdle(
@@ -28,9 +30,13 @@ export function compressWhenIdle(
     if (leftMs > 0) return leftMs;
     const scope = await shared.read(() => dueRepack(replica));
     if (scope !== null) await repack(replica, scope, inTurn);
-    if (!replica.indexCopy.hasLargeChange) return;
-    // Folds no pending commits, because nobody would announce them.
-    await shared.write(() => replica.transact(() => replica.indexCopy.saveIfDue(), 0, false));
+    const untilRestMs = replica.ports.isBare ? idleAtMs + REST_MS - clock.monotonicMs() : null;
+    const hasRested = untilRestMs !== null && untilRestMs <= 0;
+    if (hasRested || replica.indexCopy.hasLargeChange) {
+      // Folds no pending commits, because nobody would announce them.
+      await shared.write(() => replica.transact(() => replica.indexCopy.saveIfDue(), 0, false));
+    }
+    if (untilRestMs !== null && !hasRested) return untilRestMs;
   };
   // If another process has the lock, the next change or the end of this process tries again.
   const task = new BackgroundTask(clock, compress, (error) => {

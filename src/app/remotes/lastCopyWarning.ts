@@ -53,11 +53,11 @@ export function warnOfLastCopy(context: Context, warning: UserText): Promise<voi
 async function lackingHere(replica: Replica, commits: number): Promise<readonly string[]> {
   const { knownDamage, wanted } = replica;
   if (knownDamage.lacksData) return ['data that damage has destroyed'];
-  const { length: versions } = await oldVersionsNotHere(replica);
+  const versions = await oldVersionsNotHere(replica);
   return [
     commits > 0 ? countWithNoun(commits, 'commit') : [],
     wanted.list(1).length > 0 ? 'the content of some files' : [],
-    versions > 0 ? oldVersionsText(versions) : [],
+    versions.length > 0 ? oldVersionsText(versions.length, versions) : [],
     (await omittedContentsText(replica)) ?? [],
   ].flat();
 }

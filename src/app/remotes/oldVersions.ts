@@ -3,7 +3,7 @@
  * drops them once a remote that keeps everything has them.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { TEXT_BYTES_MAX } from '../../core/limits.js';
+import { LARGE_FILE_BYTES, TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { UserText } from '../../core/phrase.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import {
@@ -12,7 +12,8 @@ import {
   chunksOfOldVersionsOnly,
   dropChunks,
 } from '../../repo/upkeep/api.js';
-import type { Remote } from '../../repo/config/api.js';
+import { followedTagName, type Remote } from '../../repo/config/api.js';
+import { isRunner } from '../../repo/introduction.js';
 import type { Replica } from '../../repo/replica.js';
 import type { SyncReport } from '../../sync/driver.js';
 import type { SharedReplica } from '../../sync/shared.js';
@@ -170,7 +171,8 @@ export async function fetchBlobsOrThrow(
   const failed = await fetchBlobs(context, repository, refs);
   if (failed.length === 0 || refs.every((ref) => repository.replica.view.holdsBlob(ref))) return;
   const why = failuresText(failed);
-  const what = `${omitsFolders(repository.replica.config) ? 'the content' : 'an old version'} of a large file`;
+  const file = refs.every(({ size }) => size > LARGE_FILE_BYTES) ? 'a large file' : 'a file';
+  const what = `${omitsFolders(repository.replica.config) ? 'the content' : 'an old version'} of ${file}`;
   if (failed.some(({ isDiskFull }) => isDiskFull)) {
     throw new WnError('unreachable', `${what} isn’t here, and this disk is too full to fetch it`, {
       safe: 'nothing was changed',
@@ -246,6 +248,19 @@ async function wantSkippedVersions(replica: Replica): Promise<void> {
   });
 }
 
+/**
+ * Call this under the writer lock, before a copy stops following its tag. An ordinary copy keeps all
+ * versions of small files, so a check would take the skipped ones for damage.
+ */
+export async function wantSmallVersionsAgain(replica: Replica): Promise<void> {
+  const { config } = replica;
+  if (followedTagName(config) === null || omitsFolders(config) || isRunner(replica)) return;
+  for await (const { ref } of allBlobWrites(replica))
+    if (ref.size <= LARGE_FILE_BYTES) replica.wanted.want(ref);
+  replica.indexCopy.noteOutdated();
+  await replica.flush(null);
+}
+
 /** Like `keepAllVersions`, and also ends the omission of folders. For a copy without files. */
 export async function keepAllContents(replica: Replica): Promise<void> {
   if (omitsFolders(replica.config)) {
@@ -285,18 +300,20 @@ export interface DroppedVersions {
  * Drops the chunks of versions that ended at least `ageMs` ago. A remote confirms a chunk by sending
  * it, so a damaged or lost one there doesn't count. Nor do other devices count: two of them could
  * confirm each other, and both drop the chunk. An anchor's copy drops nothing, because others rely on it.
+ * The blobs of `served` stay.
  */
 export async function dropOldVersions(
   context: Context,
   repository: Repository,
   ageMs: number,
+  served: () => readonly BlobRef[],
 ): Promise<DroppedVersions> {
   const { replica, work } = repository;
   const endedByMs = context.clock.wallMs() - ageMs;
   const unusedChunks = async (): Promise<Set<string>> => {
     const sentSeq = (await newestSentSeq(replica)) ?? -1;
     const bases = await neededBases(replica, await work.treeState(), sentSeq);
-    return chunksOfOldVersionsOnly(replica, endedByMs, bases);
+    return chunksOfOldVersionsOnly(replica, endedByMs, [...bases, ...served()]);
   };
   let unconfirmed = await unusedChunks();
   const candidates = new Set(unconfirmed);

@@ -68,7 +68,10 @@ export async function updateSeedingState(
   // A pipeline shouldn't pay for the downloads, and its copy is gone after the job.
   if (state === null ? isRunner(replica) : state.versions === undefined) return;
   const lacking = new Set(peerLacksChunks);
-  const versions = (await leftOutHere(replica))
+  // A cancelled job leaves chunks that nobody has. For those, no server should read its history at each sync.
+  const isLackedHereToo =
+    replica.isPartialCopy && peerLacksChunks.every((hash) => replica.wanted.has(hash));
+  const versions = (isLackedHereToo ? [] : await leftOutHere(replica))
     .filter((ref) => [...missingChunkHashes(replica.blobs, [ref])].some((one) => lacking.has(one)))
     .map(({ hash }) => hash);
   const known = new Set(state?.versions);

@@ -1,5 +1,6 @@
 /** Tells the user about old versions of large files that this copy has left to its remotes. */
 import { wn } from '../../core/hints/commandLine.js';
+import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import { missingOldVersions, oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
@@ -11,7 +12,10 @@ export const FETCH_OLD_VERSIONS = wn('pull', { 'old-versions': true });
 
 export const ANCHOR_KEEPS_ALL = 'this is an anchor’s copy, and devices rely on it for old versions';
 
-export function oldVersionsText(count: number): string {
+/** `among` may show that some are small, as those that a server or a runner skips. */
+export function oldVersionsText(count: number, among: readonly BlobRef[] = []): string {
+  if (among.some(({ size }) => size <= LARGE_FILE_BYTES))
+    return countWithNoun(count, 'old version of a file', 'old versions of files');
   return countWithNoun(count, 'old version of a large file', 'old versions of large files');
 }
 
@@ -33,9 +37,9 @@ export async function omittedContentsText(replica: Replica): Promise<string | nu
 
 /** Completes “lacks …” for all that this copy leaves to its remotes. Null if that is nothing. */
 export async function contentsNotHereText(replica: Replica): Promise<string | null> {
-  const { length } = await oldVersionsNotHere(replica);
+  const missing = await oldVersionsNotHere(replica);
   const parts = [
-    length > 0 ? oldVersionsText(length) : [],
+    missing.length > 0 ? oldVersionsText(missing.length, missing) : [],
     (await omittedContentsText(replica)) ?? [],
   ];
   return parts.flat().join(', and ') || null;
@@ -50,10 +54,10 @@ export async function oldVersionsNotes(replica: Replica, remote: string): Promis
   const skipped = missing.length - wanted;
   return [
     skipped > 0
-      ? say`this copy leaves ${oldVersionsText(skipped)} at ${remote}, and fetches from there on demand; to keep everything here: ${FETCH_OLD_VERSIONS}`
+      ? say`this copy leaves ${oldVersionsText(skipped, missing)} at ${remote}, and fetches from there on demand; to keep everything here: ${FETCH_OLD_VERSIONS}`
       : [],
     wanted > 0
-      ? say`${oldVersionsText(wanted)} didn’t arrive; to check that another copy has everything: ${wn('doctor')}`
+      ? say`${oldVersionsText(wanted, missing)} didn’t arrive; to check that another copy has everything: ${wn('doctor')}`
       : [],
   ].flat();
 }

@@ -12,10 +12,10 @@ export async function partlyIfOldVersionsMissing(
   replica: Replica,
   pulled: Outcome<SyncResult>,
 ): Promise<Outcome<SyncResult>> {
-  const { length } = await missingOldVersions(replica);
-  if (length === 0) return pulled;
+  const missing = await missingOldVersions(replica);
+  if (missing.length === 0) return pulled;
   const result = resultOf(pulled);
-  const lack = say`this copy still lacks ${oldVersionsText(length)}${causeAndCure(replica, result)}`;
+  const lack = say`this copy still lacks ${oldVersionsText(missing.length, missing)}${causeAndCure(replica, result)}`;
   if (!(pulled instanceof ResultWithExitCode)) return partlyIf(result, lack);
   const message = joinTexts([pulled.message ?? [], lack].flat(), '; ');
   return new ResultWithExitCode(result, pulled.exit, message);

@@ -4,7 +4,7 @@
  * A copy may leave old versions of large files to its remotes (`../oldVersions.ts`). It then wants such
  * a version only while a file shows it, or while a command asks for it. All of them are from before
  * `Config.oldVersionsUpToMs`. A copy that leaves folders out treats all blobs so, because a file may
- * still move into one.
+ * still move into one. So do a runner and a copy that follows a tag, because a build has many small files.
  *
  *   row    = kind, origin?
  *   origin = time as a big-endian double, worknode     of the newest version that has the chunk
@@ -13,6 +13,7 @@
  */
 import { concat } from '../../core/bytes.js';
 import type { Canonical } from '../../core/encoding/canonical.js';
+import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { OpGroup } from '../../core/model/commit.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
@@ -82,7 +83,7 @@ interface Source {
   readonly recordOf: (node: NodeId) => NodeState;
   readonly oldVersionsUpToMs: () => number | undefined;
   readonly isPartialCopy: () => boolean;
-  readonly largeFileBytes: () => number;
+  readonly omitsFolders: () => boolean;
   readonly omitted: () => OmittedNodes;
 }
 
@@ -120,8 +121,7 @@ export class MissingChunkTracker {
       const isLarge = this.isLarge(ref);
       if (isLarge) this.tables.setFlag(key.largeFile(node));
       // A commit that only arrives now may be old, too, but no keeper has spoken for its version.
-      if (this.mayLeaveOut(ref, timeMs) && (this.isReplaying || this.source.isPartialCopy()))
-        continue;
+      if (this.mayLeaveOut(ref, timeMs) && (this.isReplaying || this.needsNoKeeper(ref))) continue;
       this.want(ref, isLarge ? encodeOrigin(node, timeMs) : NO_ORIGIN);
     }
   }
@@ -163,7 +163,12 @@ export class MissingChunkTracker {
 
   /** Whether this copy may leave a blob of this size to its remotes. */
   isLarge({ size }: BlobRef): boolean {
-    return size > this.source.largeFileBytes();
+    return size > LARGE_FILE_BYTES || (size > 0 && this.source.isPartialCopy());
+  }
+
+  private needsNoKeeper({ size }: BlobRef): boolean {
+    const { source } = this;
+    return size > LARGE_FILE_BYTES ? source.isPartialCopy() : source.omitsFolders();
   }
 
   want({ chunks }: BlobRef, origin: Buffer = NO_ORIGIN): void {

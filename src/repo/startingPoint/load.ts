@@ -67,8 +67,9 @@ async function fill(replica: Replica, pieces: readonly Uint8Array[]): Promise<vo
   await appendFiles(replica, purgeFiles);
   replica.refresh();
   await foldLedger(replica, replica.genesis);
-  // The starting point's rows ask for the chunks of all folders.
-  if (omitsFolders(replica.config)) await recomputeWantedChunks(replica);
+  // The starting point's rows ask for all versions of all small files.
+  const maySkipSome = replica.isPartialCopy && replica.tables.hasPrefix(key.table('blob'));
+  if (maySkipSome || omitsFolders(replica.config)) await recomputeWantedChunks(replica);
 }
 
 /** Returns the files of purges instead of writing them. */

@@ -72,7 +72,8 @@ async function markSwitched(
 /** Ends downloads that began before the setting, as on a full disk. Returns the newest blob's time. */
 export async function recomputeWantedChunks(replica: Replica): Promise<number> {
   const { tables, wanted } = replica;
-  const isWholeAgain = new OmittedFolders(replica).paths.length === 0;
+  const isWholeAgain =
+    omitsFolders(replica.config) && new OmittedFolders(replica).paths.length === 0;
   tables.removeAll(key.table('blob'));
   let newestMs = 0;
   for await (const write of allBlobWrites(replica)) {

@@ -5,24 +5,36 @@
  *   anchor   KEEPS END        HELD…
  *   device             HOLDS…       WANT…
  *
- * Only a peer that has sent KEEPS before its END gets questions.
+ * Only a peer that has sent KEEPS before its END gets questions. A new server asks about each file of
+ * each old build, so it names chunks by short ids if the peer has sent TAKES_IDS.
  */
+import { fromHex, toHex } from '../../core/bytes.js';
 import { slicesOf } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { ChunkOrList, WantedOldChunk } from '../../repo/blobs/api.js';
 import type { OldVersionStore } from '../../repo/upkeep/api.js';
 import { sendMessage, type SyncEffect } from './effects.js';
-import { encodeMessage, HOLDS_PER_PAGE, type MessageOf, type SyncMessage } from './frames.js';
+import {
+  encodeMessage,
+  HOLDS_ID_BYTES,
+  HOLDS_IDS_PER_PAGE,
+  HOLDS_PER_PAGE,
+  type MessageOf,
+  type SyncMessage,
+} from './frames.js';
 import type { IncomingStream } from './incoming.js';
 import type { StrongLogTransfer } from './strong.js';
 
 /** Limits the answers that wait for a peer that never reads. A device fetches what it can't ask about. */
 const QUESTIONS_MAX = 256;
+const ID_CHARS = 2 * HOLDS_ID_BYTES;
 
 /** Puts chunks into HOLDS messages, and matches each HELD with its question. */
 export class HoldingsQuery<Chunk extends ChunkOrList = ChunkOrList> {
   /** True if the peer has said that others may rely on it. */
   isKeeper = false;
+  /** True if the peer has sent TAKES_IDS. */
+  takesIds = false;
   /** By hash: whether the peer has the chunk. */
   readonly answers = new Map<string, boolean>();
   private readonly open: (readonly Chunk[])[] = [];
@@ -33,10 +45,26 @@ export class HoldingsQuery<Chunk extends ChunkOrList = ChunkOrList> {
   }
 
   ask(chunks: readonly Chunk[]): readonly Uint8Array[] {
-    const pages = slicesOf(chunks, HOLDS_PER_PAGE).slice(0, this.questionsLeft);
+    const { byId = [], byHash = [] } = Object.groupBy(chunks, ({ isList }) =>
+      this.takesIds && !isList ? 'byId' : 'byHash',
+    );
+    const idsOf = (page: readonly Chunk[]): Uint8Array =>
+      fromHex(page.map(({ hash }) => hash.slice(0, ID_CHARS)).join(''));
+    return [
+      ...this.openPages(byHash, HOLDS_PER_PAGE).map((page) =>
+        encodeMessage({ type: 'holds', chunks: page }),
+      ),
+      ...this.openPages(byId, HOLDS_IDS_PER_PAGE).map((page) =>
+        encodeMessage({ type: 'holdsIds', ids: idsOf(page) }),
+      ),
+    ];
+  }
+
+  private openPages(chunks: readonly Chunk[], perPage: number): readonly (readonly Chunk[])[] {
+    const pages = slicesOf(chunks, perPage).slice(0, this.questionsLeft);
     this.questionsLeft -= pages.length;
     this.open.push(...pages);
-    return pages.map((page) => encodeMessage({ type: 'holds', chunks: page }));
+    return pages;
   }
 
   /** Returns the chunks that the peer has. Ignores all messages but HELD. Throws `invalid`. */
@@ -56,7 +84,7 @@ export class KeeperQuestions {
   busy = false;
   /** True if the peer has sent KEEPS before its END. */
   isPeerAnswering = false;
-  private readonly query = new HoldingsQuery<WantedOldChunk>();
+  readonly query = new HoldingsQuery<WantedOldChunk>();
   private readonly kept: WantedOldChunk[] = [];
   private askedAtStage: number | null = null;
   private answersLeft = QUESTIONS_MAX;
@@ -90,10 +118,20 @@ export class KeeperQuestions {
     return [{ do: 'skip', chunks: this.kept.splice(0) }];
   }
 
-  answer(chunks: readonly ChunkOrList[]): readonly SyncEffect[] {
+  answer(question: MessageOf<'holds' | 'holdsIds'>): readonly SyncEffect[] {
     if (--this.answersLeft < 0) throw new WnError('invalid', 'too many HOLDS');
     const { store } = this;
-    const answers = chunks.map((chunk) => store?.holds(chunk) === true);
+    const answers =
+      question.type === 'holds'
+        ? question.chunks.map((chunk) => store?.holds(chunk) === true)
+        : idsIn(question.ids).map((id) => store?.holdsId(id) === true);
     return [sendMessage({ type: 'held', isKeeper: store?.isKeeper === true, answers })];
   }
+}
+
+function idsIn(bytes: Uint8Array): readonly string[] {
+  if (bytes.length % HOLDS_ID_BYTES !== 0) throw new WnError('invalid', 'a part of a chunk’s id');
+  return Array.from({ length: bytes.length / HOLDS_ID_BYTES }, (_, at) =>
+    toHex(bytes.subarray(at * HOLDS_ID_BYTES, (at + 1) * HOLDS_ID_BYTES)),
+  );
 }

@@ -121,6 +121,53 @@ for (const keeper of ['anchor', 'storage'] as const) {
   });
 }
 
+describe('old versions of small files', () => {
+  for (const keeper of ['anchor', 'storage', undefined] as const) {
+    it(`stay out of a runner and a server only if a keeper has them: ${keeper ?? 'none'}`, () =>
+      inWorld(async (world) => {
+        const desk = await found(world, keeper);
+        await commit(desk, version(1, 100_000));
+        await desk.ok('tag', 'live');
+        await commit(desk, version(2, 100_000), version(3, 100_000));
+        const via = keeper ? undefined : desk.folder;
+        const ci = await member(desk, 'ci', via, '--as', 'ci');
+        const web = await member(desk, 'web', via, '--config', 'receive.tag=live');
+        shows(ci, version(3, 100_000));
+        shows(web, version(1, 100_000));
+        assert.deepEqual([await lackedBy(ci), await lackedBy(web)], keeper ? [2, 1] : [0, 0]);
+      }));
+  }
+
+  it('come to a server from a device if the anchor lacks them', () =>
+    inWorld(async (world) => {
+      const desk = await found(world, 'anchor');
+      await desk.ok('tag', 'live');
+      const web = await member(desk, 'web', undefined, '--config', 'receive.tag=live');
+      await commit(desk, version(1, 100_000));
+      await desk.ok('sync');
+      await commit(desk, version(2, 100_000), version(3, 100_000));
+      // This runner has no contents, so the anchor gets only the commits.
+      const ci = await member(
+        desk,
+        'ci',
+        desk.folder,
+        '--as',
+        'ci',
+        '--config',
+        'receive.without=.wn',
+        '--config',
+        'receive.materialise=false',
+      );
+      await ci.ok('remote', 'set-url', 'origin', desk.remotes[0]!.url);
+      await ci.run('push');
+      await web.run('sync');
+      assert.equal(await lackedBy(web), 2);
+      await web.ok('remote', 'add', 'desk', desk.folder);
+      await web.ok('pull', 'desk');
+      assert.equal(await lackedBy(web), 1);
+    }));
+});
+
 describe('an old version that the keeper lacks', () => {
   it('comes from a device if it exceeds the anchor’s quota, and wn doctor fails until then', () =>
     inWorld(async (world) => {
