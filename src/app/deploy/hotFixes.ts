@@ -51,6 +51,8 @@ export function refuseLostHotFix(
 
 /** The hot fixes since the stage's last build of the folder. None unless builds go there from `tag`. */
 function hotFixesIn(stage: Releases, folder: string, tag: string): readonly ReleaseInForce[] {
+  if (!stage.mayHave(`folder ${NO_FOLDER}`)) return [];
+  if (stage.production !== tag && !stage.mayHave(`folder ${folder}`)) return [];
   const fixes: ReleaseInForce[] = [];
   for (const release of stage.inForce()) {
     const { record, previous } = release;

@@ -33,7 +33,7 @@ export function nestedFolders(
 function releasedInside(stage: Releases, folder: string): readonly string[] {
   const found: string[] = [];
   const later: ReleaseRecord[] = [];
-  for (const { record } of stage.inForce()) {
+  for (const { record } of stage.mayHave(`inside ${folder}`) ? stage.inForce() : []) {
     if (record === null || foldersOfRelease(record).length === 0) continue;
     const isLast = replacesFolder(record, folder);
     for (const path of [...foldersOfRelease(record), ...(isLast ? (record.keeps ?? []) : [])]) {

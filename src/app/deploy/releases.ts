@@ -8,8 +8,12 @@ import { shortStateId } from '../../core/text/tagName.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   isTagPlace,
-  listTags,
+  mayHaveMoveAbout,
+  movesAbout,
+  movesFrom,
   movesOfTag,
+  namesOfDeployedTags,
+  type MoveTopic,
   type TagMove,
   type TagPlace,
   type TagState,
@@ -93,8 +97,11 @@ export class Releases {
   constructor(
     private readonly replica: Replica,
     readonly production: string,
-    /** Listing the tags reads all their moves. A tag that appears during a job's turn has no release. */
-    private readonly tags = listTags(replica).map(({ name }) => name),
+    /** A tag that appears during a job's turn has no release. */
+    private readonly tags = namesOfDeployedTags(replica).filter((name) => {
+      const [move] = movesOfTag(replica, name);
+      return isTagPlace(move);
+    }),
   ) {}
 
   /** The releases to another tag, as its own jobs see them. */
@@ -177,10 +184,26 @@ export class Releases {
     }
   }
 
-  /** The good releases of this folder since the last move by hand, newest first. */
-  *goodIn(folder: string): Generator<GoodRelease, undefined> {
-    for (const release of this.inForce()) {
-      if (release.record === null) return;
+  /**
+   * False only if none of the good releases has this topic. Ask it before a search, or each release of
+   * one project would read the whole history of all others.
+   */
+  mayHave(topic: MoveTopic): boolean {
+    const { replica } = this;
+    const tags = new Set([this.production]);
+    for (const tag of tags) {
+      if (mayHaveMoveAbout(replica, tag, topic)) return true;
+      // `good` may go on in the history of those tags.
+      for (const other of namesOfDeployedTags(replica))
+        if (mayHaveMoveAbout(replica, tag, `return for ${other}`)) tags.add(other);
+    }
+    return false;
+  }
+
+  /** The good releases of this folder since the last move by hand, and after a time. Newest first. */
+  *goodIn(folder: string, afterAt: Hlc = -1n): Generator<GoodRelease, undefined> {
+    for (const release of this.mayHave(`folder ${folder}`) ? this.inForce() : []) {
+      if (release.record === null || release.madeAt <= afterAt) return;
       if (foldersOfRelease(release.record).includes(folder)) yield release;
     }
   }
@@ -190,8 +213,8 @@ export class Releases {
   }
 
   hasLaterBuild({ move, record }: BuildMove, folder: string): boolean {
-    const last = this.lastGoodIn(folder);
-    return last !== null && last.build !== record.build && last.madeAt > move.hlc;
+    const [last] = this.goodIn(folder, move.hlc);
+    return last !== undefined && last.build !== record.build;
   }
 
   /** True if any tag has a later build in that folder, such as a canary that waits for an approval. */
@@ -203,8 +226,8 @@ export class Releases {
   passed(build: string): readonly BuildMove[] {
     const isUnfinished = unfinishedTest(this.replica);
     return this.productions()
-      .flatMap((releases) => [...releases.buildsAt(releases.production)])
-      .filter(({ move, record }) => record.build === build && !isUnfinished(move, record))
+      .flatMap((releases) => [...releases.buildsAt(releases.production, false, build)])
+      .filter(({ move, record }) => !isUnfinished(move, record))
       .sort((a, b) => (a.move.hlc < b.move.hlc ? 1 : -1));
   }
 
@@ -218,11 +241,11 @@ export class Releases {
 
   *undos(): Generator<UndoMove> {
     for (const { production } of this.productions()) {
-      let later: Omit<UndoMove, 'from'> | null = null;
-      for (const move of movesOfTag(this.replica, production)) {
-        if (later !== null && move.state !== null) yield { ...later, from: move.state };
+      for (const move of movesAbout(this.replica, production, 'undo')) {
         const build = this.recordOf(move)?.undoes;
-        later = build === undefined || move.state === null ? null : { build, to: move.state };
+        const [, before] = movesFrom(this.replica, move);
+        if (build !== undefined && isTagPlace(move) && isTagPlace(before))
+          yield { build, from: before.state, to: move.state };
       }
     }
   }
@@ -265,9 +288,8 @@ export class Releases {
   }
 
   private hasTakenBack({ build, record }: GoodRelease): boolean {
-    for (const each of this.buildsAt(this.production))
-      if (each.record.build === build && each.record.folder === record?.folder)
-        return !this.isGood(each);
+    for (const each of build === null ? [] : this.buildsAt(this.production, false, build))
+      if (each.record.folder === record?.folder) return !this.isGood(each);
     return false;
   }
 
@@ -290,13 +312,33 @@ export class Releases {
     return unfinishedTest(this.replica)(move, record) ? { move, record } : null;
   }
 
-  /** The moves that have released a build to the tag, newest first. With `ofAnyJob`, for any production. */
-  *buildsAt(tag: string, ofAnyJob = false): Generator<BuildMove, undefined> {
-    for (const move of movesOfTag(this.replica, tag)) {
+  /**
+   * The moves that have released a build to the tag, newest first. With `ofAnyJob`, for any production.
+   * With `build`, only those of that name, for which it reads no others.
+   */
+  *buildsAt(tag: string, ofAnyJob = false, build?: string): Generator<BuildMove, undefined> {
+    const { replica } = this;
+    if (
+      !ofAnyJob &&
+      tag !== this.production &&
+      !mayHaveMoveAbout(replica, tag, `via ${this.production}`)
+    )
+      return;
+    const moves =
+      build === undefined ? movesOfTag(replica, tag) : movesAbout(replica, tag, `build ${build}`);
+    for (const move of moves) {
       const record = this.recordOf(move);
       if (!isTagPlace(move) || record?.step !== 'release') continue;
       if (ofAnyJob || this.isOfProduction(record)) yield { move, record };
     }
+  }
+
+  /** When a build of this name was first released to any tag. Null if none was. */
+  firstReleasedAt(build: string): Hlc | null {
+    const times = namesOfDeployedTags(this.replica).flatMap((tag) =>
+      Array.from(this.buildsAt(tag, true, build), ({ move }) => move.hlc),
+    );
+    return times.length === 0 ? null : times.reduce((a, b) => (a < b ? a : b));
   }
 
   private isOfProduction(record: MoveRecord | null): boolean {

@@ -42,9 +42,10 @@ export function baseOfRelease(planner: Planner): StoredMoment | null {
 
 /** The hot fixes that have gone around `stage`, newest first. None unless a build has come from there. */
 function hotFixesSince(later: Releases, stage: string, sinceAt: bigint): readonly ReleaseRecord[] {
+  if (later.production === stage || !later.mayHave(`via ${stage}`)) return [];
   const fixes: ReleaseRecord[] = [];
   let isLaterStage = false;
-  for (const { record, madeAt } of later.production === stage ? [] : later.inForce()) {
+  for (const { record, madeAt } of later.inForce()) {
     if (madeAt <= sinceAt && (isLaterStage || fixes.length === 0)) break;
     if (record === null) continue;
     const earlier = record.tags.slice(0, record.tags.indexOf(later.production));

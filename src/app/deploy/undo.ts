@@ -202,9 +202,10 @@ function releaseBeforeBuild(
 ): GoodRelease {
   const [{ record }, folders] = [moves[0]!, moves.flatMap((each) => foldersOfRelease(each.record))];
   let sinceAt = moves.at(-1)!.move.hlc;
+  const firstAt = releases.firstReleasedAt(record.build) ?? sinceAt;
   for (const each of releases.inForce()) {
     if (each.madeAt >= sinceAt) continue;
-    if (each.record === null) break;
+    if (each.record === null || each.madeAt < firstAt) break;
     const own = foldersOfRelease(each.record);
     const isSameFolder = own.some((folder) => folders.includes(folder));
     if (each.build === record.build && (isSameFolder || own.length + folders.length === 0))
@@ -290,15 +291,13 @@ function findBuild(
   build: BuildName,
 ): readonly [BuildMove, string] {
   const { name, folder } = build;
-  const recent: BuildMove[] = [];
   const found: (BuildMove & { readonly tag: string })[] = [];
   for (const tag of allTags) {
-    for (const each of releases.buildsAt(tag, tags.includes(tag))) {
+    for (const each of releases.buildsAt(tag, tags.includes(tag), name)) {
       if (isOfBuild({ ...each, build: each.record.build }, build)) {
         found.push({ ...each, tag });
         break;
       }
-      recent.push(each);
     }
   }
   const newestFirst = (a: BuildMove, b: BuildMove): number => (a.move.hlc < b.move.hlc ? 1 : -1);
@@ -308,6 +307,7 @@ function findBuild(
   );
   const [newest] = (ofProduction.length > 0 ? ofProduction : found).sort(newestFirst);
   if (newest !== undefined) return [newest, newest.tag];
+  const recent = allTags.flatMap((tag) => [...releases.buildsAt(tag, tags.includes(tag))]);
   const names = [...new Set(recent.sort(newestFirst).map(({ record }) => record.build))];
   throw new WnError(
     'not_found',
@@ -326,10 +326,9 @@ function findBuild(
 function foldersOf({ releases }: Planner, undone: BuildMove): readonly BuildMove[] {
   const { record } = undone;
   const newest = new Map([[record.folder, undone]]);
-  for (const each of releases.buildsAt(record.tags.at(-1)!, true)) {
-    const { build, before, folder } = each.record;
-    if (build === record.build && before === record.before && !newest.has(folder))
-      newest.set(folder, each);
+  for (const each of releases.buildsAt(record.tags.at(-1)!, true, record.build)) {
+    const { before, folder } = each.record;
+    if (before === record.before && !newest.has(folder)) newest.set(folder, each);
   }
   return [...newest.values()];
 }

@@ -6,10 +6,10 @@
  */
 import { RecentCache } from '../../core/collections.js';
 import { lastOpTime, stampedOps, type Commit } from '../../core/model/commit.js';
-import { hlcToHex, stamp, stampTime, type Stamp } from '../../core/model/hlc.js';
-import type { DeviceId, NodeId } from '../../core/model/ids.js';
+import { hlcToHex, stampTime, type Stamp } from '../../core/model/hlc.js';
+import { rootNode, type DeviceId, type NodeId } from '../../core/model/ids.js';
 import { contentTimesIn, isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
-import { ATTRIBUTE, type FieldPath, type NodeType, type Op } from '../../core/model/op.js';
+import { ATTRIBUTE, isTagOp, type FieldPath, type NodeType, type Op } from '../../core/model/op.js';
 import { hasLosers } from '../../crdt/registry.js';
 import { newerPlacement, type FolderMove, type Placement } from '../../crdt/tree.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
@@ -44,7 +44,8 @@ import {
   type NodeRecord,
 } from './node.js';
 import { firstOpsOf, newFileOf, type FieldOp, type FirstOps } from './newFiles.js';
-import type { StoredOp } from './nodeOps.js';
+import { opRefsWithEffect, readStoredOp, type StoredOp } from './nodeOps.js';
+import { RecordCheckpoints } from './recordCheckpoints.js';
 import { isLargeCommit, isUserEdit, nodeAffectedByOp, OpGroupCache } from './ops.js';
 import { isUnseenByStrongDelete } from './marks.js';
 import { strongIndexSeenAt } from './seen.js';
@@ -60,7 +61,7 @@ import {
 } from './strong.js';
 import { changesOfReplaced } from './replacements.js';
 import { FrameSearch } from './storedTexts.js';
-import { indexIdOfMove } from './tagIndex.js';
+import { indexTagOp } from './tagIndex.js';
 import { OverruledChangeDetector } from './unseen.js';
 import { WholeTextVersions } from './wholeTexts.js';
 import { OpenDropIndex } from './openDrops.js';
@@ -86,6 +87,8 @@ export class Fold {
   private readonly deletesToCheck: CommitRef[] = [];
   private readonly folders: FolderMoveStore;
   private readonly summaries: FieldSummaryWriter;
+  private readonly checkpoints: RecordCheckpoints;
+  private readonly root: NodeId;
   private readonly touches: NodeOpIndexWriter;
   private readonly cached = new RecentCache<NodeId, NodeRecord>(NODES_CACHED_MIN);
   /** The records that `save` has yet to encode. */
@@ -120,6 +123,8 @@ export class Fold {
     this.lateWork = new LateWorkIndex(tables, history, this.groups, this.claims);
     this.openDrops = new OpenDropIndex(tables, history, this.groups);
     this.summaries = new FieldSummaryWriter(tables, this.documents);
+    this.checkpoints = new RecordCheckpoints(history);
+    this.root = rootNode(history.ws);
     this.touches = new NodeOpIndexWriter(tables);
     this.folders = new FolderMoveStore(tables, history, (node) => this.node(node).created);
   }
@@ -159,14 +164,16 @@ export class Fold {
       const [isText, contentMs] = [op.op === 'text', contentMsOf(stamped)];
       const touch = { time, log: number, seq: at.seq, isText, contentMs };
       this.touches.add(node, isModifiedTimesOp(op) ? { ...touch, isTimes: true } : touch);
-      const tag = indexIdOfMove(op);
-      if (tag !== null) this.touches.add(tag, touch);
-      if (this.node(node).document?.whiteout === true && this.documents.retired.isNamedBy(op)) {
-        this.documents.forgetCheckpoints(node);
+      if (isTagOp(op) && node === this.root)
+        for (const id of indexTagOp(this.history, at, op, groups)) this.touches.add(id, touch);
+      const before = this.node(node);
+      if (before.document?.whiteout === true && this.documents.retired.isNamedBy(op)) {
+        this.forgetCheckpoints(node);
         this.refold(node);
         continue;
       }
       this.applyOp(node, { op, at: stamped.at, ref: at, index: stamped.offset, live }, frame);
+      this.checkpoints.noteOp(node, stamped.at, before, this.node(node));
     }
     for (const { bytes } of commit.header.groups) this.unwrittenBytes += bytes;
     this.referredBytes += frame?.foundBytes ?? 0;
@@ -233,7 +240,7 @@ export class Fold {
       for (const { node } of this.groups.nodeOps(this.history.commit(at))) touched.add(node);
       yield;
     }
-    for (const node of touched) this.documents.forgetCheckpoints(node);
+    for (const node of touched) this.forgetCheckpoints(node);
     for (const node of touched) {
       this.refold(node);
       yield;
@@ -250,59 +257,33 @@ export class Fold {
     }
   }
 
+  /** Call it before folding a worknode again, if the verdict on one of its ops has changed. */
+  forgetCheckpoints(id: NodeId): void {
+    this.documents.forgetCheckpoints(id);
+    this.checkpoints.forget(id);
+  }
+
   /** Recomputes one worknode from all its ops. */
   protected refold(id: NodeId): void {
     this.documents.reset(id);
     this.foldFromStart(id, opRefsOfNode(this.tables, id), null);
   }
 
-  /** Like `refold`, for a history that ends earlier. Reads few of the edits that a checkpoint has. */
+  /** Like `refold`, for a history that ends earlier. Reads few of the ops that a checkpoint has. */
   protected refoldFromCheckpoint(id: NodeId): void {
+    const resumed = this.checkpoints.resume(id, this.node(id));
+    if (resumed !== null) return this.foldOnto(id, resumed.record, resumed.rest);
     const kept = this.documents.resetToCheckpoint(id);
     const isKept = ({ log, seq }: NodeOpRef): boolean =>
       seq < (kept?.last.get(this.history.logOfNumber(log))?.seq ?? 0);
-    this.foldFromStart(id, this.touchesWithEffect(id, isKept), kept);
+    const touches = opRefsWithEffect(this.history, this.groups, id, this.node(id), isKept);
+    this.foldFromStart(id, touches, kept);
   }
 
   /** Recomputes a worknode but keeps its text, which doesn't depend on the strong log. */
   private refoldFields(id: NodeId): void {
-    const touches = this.touchesWithEffect(id, () => true);
+    const touches = opRefsWithEffect(this.history, this.groups, id, this.node(id), () => true);
     this.foldFromStart(id, touches, this.node(id).document);
-  }
-
-  /**
-   * Leaves out most of the edits that the text has already. Of a log's edits, only the newest has any
-   * other effect on the worknode.
-   */
-  private touchesWithEffect(
-    id: NodeId,
-    isInText: (edit: NodeOpRef) => boolean,
-  ): readonly NodeOpRef[] {
-    const edited = new Set<number>();
-    const timed = new Set<number>();
-    const isOrdinary = this.node(id).strong === null;
-    const isNeeded = (touch: NodeOpRef): boolean => {
-      // Likewise, only its newest list of modification times has an effect.
-      if (touch.isTimes && isOrdinary) {
-        if (timed.has(touch.log) || this.history.locate(touch)?.live !== true) return false;
-        timed.add(touch.log);
-      }
-      if (!touch.isText || !isInText(touch)) return true;
-      const stored = edited.has(touch.log) ? null : this.read(touch);
-      if (stored?.live !== true || !isUserEdit(stored.op)) return false;
-      edited.add(touch.log);
-      return true;
-    };
-    return opRefsOfNode(this.tables, id).toReversed().filter(isNeeded).reverse();
-  }
-
-  /** Null if the op isn't here, or isn't readable. */
-  private read(touch: NodeOpRef): StoredOp | null {
-    const found = this.history.locate(touch);
-    if (found === null) return null;
-    const { ref, index, live } = found;
-    const op = this.groups.op(this.history, ref, index);
-    return op && { op, at: stamp(touch.time, ref.log), ref, index, live };
   }
 
   /** `document`: the text ops that the worknode's text includes already. */
@@ -311,12 +292,17 @@ export class Fold {
     touches: readonly NodeOpRef[],
     document: DocumentHeads | null,
   ): void {
-    const moves: FolderMove[] = [];
-    const { kids, shown, strong } = this.node(id);
+    const { strong } = this.node(id);
     const start = strong === null ? EMPTY_NODE : initialState(clearIgnoredWriteFlags(strong));
-    let node = copyNodeWith(start, { document });
+    this.foldOnto(id, copyNodeWith(start, { document }), touches);
+  }
+
+  private foldOnto(id: NodeId, start: NodeRecord, touches: readonly NodeOpRef[]): void {
+    const moves: FolderMove[] = [];
+    const [{ kids, shown }, { document }] = [this.node(id), start];
+    let node = start;
     for (const touch of touches) {
-      const stored = this.read(touch);
+      const stored = readStoredOp(this.history, this.groups, touch);
       if (stored === null) continue;
       const { op, at, ref, index, live } = stored;
       if (op.op === 'place' && node.created?.type === 'folder') {
@@ -432,7 +418,10 @@ export class Fold {
         strong: this.withIgnored(op.node, strong, op.path, at, ref),
       });
     }
-    return withOpRecorded(node, ref, at, fieldsWith(node.fields, op, ref.log, at));
+    const fields = fieldsWith(node.fields, op, ref.log, at);
+    // Otherwise each view of the past would fold the root again from all moves of tags.
+    if (fields === node.fields && isTagOp(op) && op.node === this.root) return node;
+    return withOpRecorded(node, ref, at, fields);
   }
 
   private withIgnored(

@@ -74,6 +74,8 @@ export interface NodeRecord {
   /** The newest live op in each log, except deletes. */
   readonly touches: ReadonlyMap<LogId, number>;
   readonly fields: NodeFieldStates;
+  /** The number of live ops that wrote a field, which spaces the record's checkpoints. */
+  readonly writes: number;
   readonly document: DocumentHeads | null;
   /** The newest live op, including deletes. */
   readonly updated: Stamp | null;
@@ -98,6 +100,7 @@ export const EMPTY_NODE: NodeRecord = {
   revived: new Map(),
   touches: new Map(),
   fields: emptyFields(),
+  writes: 0,
   document: null,
   updated: null,
   shown: false,
@@ -121,6 +124,7 @@ export function copyNodeWith(node: NodeRecord, change: Partial<NodeRecord>): Nod
     revived: change.revived ?? node.revived,
     touches: change.touches ?? node.touches,
     fields: change.fields ?? node.fields,
+    writes: change.writes ?? node.writes,
     document: change.document === undefined ? node.document : change.document,
     updated: change.updated === undefined ? node.updated : change.updated,
     shown: change.shown ?? node.shown,
@@ -140,7 +144,14 @@ export function withOpRecorded(
 ): NodeRecord {
   const seq = Math.max(node.touches.get(ref.log) ?? -1, ref.seq);
   const touches = withEntry(node.touches, ref.log, seq);
-  return copyNodeWith(node, { touches, fields, updated: newerStamp(node.updated, at) });
+  const writes = node.writes + (fields === node.fields ? 0 : 1);
+  return copyNodeWith(node, { touches, fields, writes, updated: newerStamp(node.updated, at) });
+}
+
+/** A history that has these commits has all ops that have shaped the record. */
+export function newestOpsOf(node: NodeRecord): readonly CommitRef[] {
+  const touches = Array.from(node.touches, ([log, seq]) => ({ log, seq }));
+  return [...touches, ...node.deletes, ...(node.document?.last.values() ?? [])];
 }
 
 /** A worknode's state from the strong log alone, before any ordinary op. */
@@ -199,6 +210,7 @@ export function encodeNode(node: NodeRecord): Uint8Array {
     node.conflict,
     node.kids,
     STRONG_NODE.encode(node.strong),
+    node.writes,
   ];
   parts.push(fromHex(ids + (document?.origin ?? '')));
   return encodeCanonical(parts);
@@ -219,14 +231,15 @@ export function putNode(tables: Tables, id: NodeId, node: NodeRecord): void {
 /** Folds the ops of a short record. */
 function foldNewFile({ at, parent, name, seq, offset, ops }: NewFile): NodeRecord {
   const [log, time] = [stampLog(at), stampTime(at)];
-  let { fields, document } = EMPTY_NODE;
+  let { fields, writes, document } = EMPTY_NODE;
   let updated = at;
   for (let count = 1; count < ops.length; count++) {
     const op = ops[count]!;
     updated = stamp(time + BigInt(count), log);
-    if (op.length > 1)
-      fields = applyFieldOp(fields, op[1]!, op[2]!, op[3]!, log, updated) ?? fields;
-    else {
+    if (op.length > 1) {
+      const written = applyFieldOp(fields, op[1]!, op[2]!, op[3]!, log, updated);
+      if (written !== null) [fields, writes] = [written, writes + 1];
+    } else {
       const head = { log, seq, index: offset + count };
       const [last, origin] = [withEntry(NO_OPS, log, head), updated.slice(0, TIME_DIGITS)];
       document = { heads: [head], last, size: 1, whiteout: false, origin };
@@ -242,6 +255,7 @@ function foldNewFile({ at, parent, name, seq, offset, ops }: NewFile): NodeRecor
     placed,
     touches,
     fields,
+    writes,
     document,
     updated,
     shown: true,
@@ -254,8 +268,8 @@ const NO_OPS: DocumentHeads['last'] = new Map();
 export function decodeNode(bytes: Uint8Array): NodeRecord {
   const file = decodeNewFile(bytes);
   if (file !== null) return foldNewFile(file);
-  const parts = asArray(decodeCanonical(bytes), 'worknode record', 15);
-  const reader = new PartReader(toHex(asBytes(parts[14], 'ids')));
+  const parts = asArray(decodeCanonical(bytes), 'worknode record', 16);
+  const reader = new PartReader(toHex(asBytes(parts[15], 'ids')));
   const updated = parts[0] === true ? reader.take(STAMP_DIGITS) : null;
   const created = parts[1] === null ? null : reader.creation(parts[1]);
   const placed =
@@ -269,6 +283,7 @@ export function decodeNode(bytes: Uint8Array): NodeRecord {
     revived: reader.newest(parts[6]),
     touches: reader.newest(parts[7]),
     fields: decodeFields(parts[9] ?? null),
+    writes: asUint(parts[14], 'writes'),
     document: parts[8] === null ? null : reader.document(parts[8]),
     updated,
     shown: parts[10] === true,

@@ -5,6 +5,8 @@ import type { NodeId } from '../../core/model/ids.js';
 import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import type { Op } from '../../core/model/op.js';
 import type { Fold } from './fold.js';
+import type { NodeRecord } from './node.js';
+import { isUserEdit, type OpGroupCache } from './ops.js';
 import type { CommitRef, History } from '../history/history.js';
 import type { Tables } from '../index/tables.js';
 import { newestOpRefsOfNode, opRefsOfNode, type NodeOpRef } from '../index/touches.js';
@@ -91,7 +93,7 @@ export function newestLiveTextOps(
 }
 
 /** Empty unless the op is live. */
-function liveLocation(history: History, touch: NodeOpRef): readonly OpLocation[] {
+export function liveLocation(history: History, touch: NodeOpRef): readonly OpLocation[] {
   const found = history.locate(touch);
   if (found?.live !== true) return [];
   return [{ ref: found.ref, index: found.index, at: stamp(touch.time, found.ref.log) }];
@@ -105,4 +107,45 @@ export function* liveOpsAt(
     const op = fold.groups.op(history, place.ref, place.index);
     if (op !== null && !isModifiedTimesOp(op)) yield { ...place, op };
   }
+}
+
+/** Null if the op isn't here, or isn't readable. */
+export function readStoredOp(
+  history: History,
+  groups: OpGroupCache,
+  touch: NodeOpRef,
+): StoredOp | null {
+  const found = history.locate(touch);
+  if (found === null) return null;
+  const { ref, index, live } = found;
+  const op = groups.op(history, ref, index);
+  return op && { op, at: stamp(touch.time, ref.log), ref, index, live };
+}
+
+/**
+ * The ops on a worknode, without most of the edits that its text has already. Of a log's edits, only
+ * the newest has any other effect on the worknode.
+ */
+export function opRefsWithEffect(
+  history: History,
+  groups: OpGroupCache,
+  id: NodeId,
+  { strong }: NodeRecord,
+  isInText: (edit: NodeOpRef) => boolean,
+): readonly NodeOpRef[] {
+  const edited = new Set<number>();
+  const timed = new Set<number>();
+  const isNeeded = (touch: NodeOpRef): boolean => {
+    // Likewise, only its newest list of modification times has an effect.
+    if (touch.isTimes && strong === null) {
+      if (timed.has(touch.log) || history.locate(touch)?.live !== true) return false;
+      timed.add(touch.log);
+    }
+    if (!touch.isText || !isInText(touch)) return true;
+    const stored = edited.has(touch.log) ? null : readStoredOp(history, groups, touch);
+    if (stored?.live !== true || !isUserEdit(stored.op)) return false;
+    edited.add(touch.log);
+    return true;
+  };
+  return opRefsOfNode(history.tables, id).toReversed().filter(isNeeded).reverse();
 }

@@ -9,7 +9,7 @@ import { fromHex, toHex } from '../../core/bytes.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { NODE_TYPES, type NodeType } from '../../core/model/op.js';
-import { childKeyOfSharedName, key, nameOfChildKey, type Tables } from './tables.js';
+import { key, type Key, type Tables } from './tables.js';
 
 export interface Child {
   readonly node: NodeId;
@@ -60,9 +60,13 @@ function digitsOf({ node, type }: Child): string {
 /** The groups of worknodes that have the same name in the same folder. */
 export function* namesakeGroups(tables: Tables): Iterable<readonly NodeId[]> {
   for (const [shared] of tables.prefix(key.table('namesakes'))) {
-    const entry = tables.get(childKeyOfSharedName(shared));
+    const entry = tables.get(key.table('child') + shared.slice(key.table('namesakes').length));
     if (entry !== undefined) yield decodeEntry('', entry).map(({ node }) => node);
   }
+}
+
+function nameOfChildKey(child: Key): string {
+  return Buffer.from(child.slice(34), 'hex').toString('utf8');
 }
 
 function decodeEntry(name: string, entry: Uint8Array): readonly Child[] {

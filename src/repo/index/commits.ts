@@ -30,7 +30,10 @@ export function putCommitRecord(
   record: CommitRecord,
 ): void {
   const at = key.commits(log, firstOfBlock(seq));
-  encodeCommitRecord(record, writableBlock(tables, at), offsetOf(seq));
+  const [block, isVoid] = [writableBlock(tables, at), record.state === 'dead'];
+  if (isVoid !== isVoidRecordAt(block, offsetOf(seq)))
+    tables.setFlag(key.voidCommit(log, seq), isVoid);
+  encodeCommitRecord(record, block, offsetOf(seq));
 }
 
 /**
@@ -61,17 +64,6 @@ export function* commitRecords(
       if (seq > to) return;
       const record = recordIn(block, seq);
       if (record !== null) yield [seq, record];
-    }
-  }
-}
-
-/** The seqs of a log's void commits up to `to`. Much faster than `commitRecords`, since it decodes none. */
-export function* voidSeqs(tables: Tables, log: LogNumber, to: number): Iterable<number> {
-  for (const [at, block] of tables.prefix(key.commitsOf(log))) {
-    const first = seqOfKey(at);
-    for (let seq = first; seq < first + BLOCK_COMMITS; seq++) {
-      if (seq > to) return;
-      if (isVoidRecordAt(block, offsetOf(seq))) yield seq;
     }
   }
 }

@@ -22,11 +22,21 @@ export function notePlacesOfMoves(tables: Tables, groups: readonly (OpGroup | nu
 
 /** The worknodes that are or were in a folder, optionally only under one name. May repeat some. */
 export function* nodesEverIn(tables: Tables, folder: NodeId, name?: string): Iterable<NodeId> {
-  const isAll = name === undefined;
-  const visible = isAll ? childrenOf(tables, folder) : childrenNamed(tables, folder, name);
+  yield* nodesNowIn(tables, folder, name);
+  yield* nodesOnceIn(tables, folder, name);
+}
+
+/** The visible part of `nodesEverIn`. */
+export function* nodesNowIn(tables: Tables, folder: NodeId, name?: string): Iterable<NodeId> {
+  const visible =
+    name === undefined ? childrenOf(tables, folder) : childrenNamed(tables, folder, name);
   for (const { node } of visible) yield node;
-  for (const [at] of tables.prefix(isAll ? key.placesIn(folder) : key.placesNamed(folder, name)))
-    yield at.slice(-folder.length);
+}
+
+/** The rest of `nodesEverIn`, which grows with the history. */
+export function* nodesOnceIn(tables: Tables, folder: NodeId, name?: string): Iterable<NodeId> {
+  const prefix = name === undefined ? key.placesIn(folder) : key.placesNamed(folder, name);
+  for (const [at] of tables.prefix(prefix)) yield at.slice(-folder.length);
 }
 
 /** The names that worknodes have or had in a folder. May repeat some. */

@@ -13,8 +13,8 @@ import { isAtOrIn } from './pathKeys.js';
 const RECORDS_PER_COMMIT = 4;
 
 /**
- * Worknodes that commits or entries between two moments have changed. May leave out those that aren't
- * at or below `paths` at either moment.
+ * Worknodes that ordinary or strong commits between two moments have changed. May leave out those
+ * that aren't at or below `paths` at either moment.
  */
 export function possiblyDifferingNodes(
   replica: ReplicaState,
@@ -82,11 +82,20 @@ function changedNodes(
   const rejudged = [a, b].flatMap((state) => [...(state.rejudged ?? [])]);
   const isSearched = (node: NodeId): boolean =>
     view.typeOf(node) === 'folder' && !skipped.has(node);
+  // Each release adds entries for claims and tags, which change no file.
+  const writes = strong.history.nodesWrittenBetween(after, upTo);
+  const written: NodeId[] = [];
   for (const node of nodesEverBelow(tables, tops, isSearched)) {
-    if (candidates.push(node) <= RECORDS_PER_COMMIT * (commits + upTo - after)) continue;
+    if (candidates.push(node) <= RECORDS_PER_COMMIT * (commits + written.length)) continue;
+    const next = writes.next();
+    if (next.done !== true) {
+      written.push(next.value);
+      continue;
+    }
     const touched = nodesChangedBetween(replica, a.frontier, b.frontier);
-    return new Set([...touched, ...rejudged, ...strong.history.nodesBetween(after, upTo)]);
+    return new Set([...touched, ...rejudged, ...written]);
   }
+  writes.return(null);
   const isChanged = (node: NodeId): boolean =>
     hasOpBetween(replica, node, a.frontier, b.frontier) ||
     (view.record(node).strong !== null && strong.history.touches(node, after, upTo));

@@ -246,7 +246,7 @@ export function stateWithVerdicts(
   const history = historyAt(replica, frontierNow(replica.history));
   const fold = new OverlayFold(replica, history);
   const nodes = setVerdicts(replica, history, { live, dead });
-  for (const node of nodes) fold.documents.forgetCheckpoints(node);
+  for (const node of nodes) fold.forgetCheckpoints(node);
   fold.renew(nodes);
   return stateOf(replica, fold);
 }

@@ -6,18 +6,26 @@ import { decodeCanonical } from '../../core/encoding/canonical.js';
 import type { Commit } from '../../core/model/commit.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { FOLDER_MOVE } from '../fold/folders.js';
-import { includes, type Frontier } from '../history/frontier.js';
+import {
+  commitsBeyond,
+  countCommitsBeyond,
+  frontierNow,
+  includes,
+  type Frontier,
+} from '../history/frontier.js';
 import { History, type CommitRef } from '../history/history.js';
-import { nodesEverIn } from '../index/places.js';
+import { nodesNowIn, nodesOnceIn } from '../index/places.js';
 import type { CommitRecord, LogRecord } from '../index/records.js';
 import { key, parseFolderMoveKey, type Tables } from '../index/tables.js';
 import { oldestOpRefOfNode } from '../index/touches.js';
 import type { ReplicaState } from '../replicaState.js';
 import { Fold } from '../fold/fold.js';
-import { copyNodeWith, type NodeRecord } from '../fold/node.js';
+import { copyNodeWith, newestOpsOf, type NodeRecord } from '../fold/node.js';
 
 /** Number of worknodes to fold before their texts are saved to the overlay. */
 const FOLDS_PER_SAVE = 256;
+/** Reading so few costs less than looking for another way. */
+const FORMER_CHILDREN_READ_MIN = 8;
 
 /** The history without the commits after a frontier. */
 export class PastHistory extends History {
@@ -92,6 +100,9 @@ export class PastFold extends OverlayFold {
   private readonly listed = new Set<string>();
   /** For each worknode that was read: whether the strong log has changed it since. */
   private readonly hasLaterEntries = new Map<NodeId, boolean>();
+  /** The worknodes that the later commits up to `searched` have deleted or moved. */
+  private readonly departed = new Set<NodeId>();
+  private searched: Frontier;
 
   /**
    * `rejudged`: the worknodes of commits whose verdict in `past` differs from today's. `pinned`: those
@@ -105,7 +116,8 @@ export class PastFold extends OverlayFold {
     pinned: readonly NodeId[] = [],
   ) {
     super(replica, past);
-    for (const node of rejudged) this.documents.forgetCheckpoints(node);
+    this.searched = past.frontier;
+    for (const node of rejudged) this.forgetCheckpoints(node);
     const nodes = new Set([...forgetLaterMoves(past), ...rejudged]);
     for (const node of pinned) {
       nodes.delete(node);
@@ -129,9 +141,50 @@ export class PastFold extends OverlayFold {
     const part = name === undefined ? folder : `${folder}/${name}`;
     if (this.listed.has(folder) || this.listed.has(part)) return;
     this.listed.add(part);
-    for (const id of nodesEverIn(this.replica.tables, folder, name)) {
+    const visible = nodesNowIn(this.replica.tables, folder, name);
+    for (const id of [...visible, ...this.formerChildren(folder, name)]) {
       if (this.rewound.has(id) || this.mayHaveMoved(id)) this.node(id);
     }
+  }
+
+  /**
+   * Includes all that the folder showed, and doesn't show now. Old builds leave thousands of deleted
+   * files in a folder, so this reads the later commits instead if those are fewer.
+   */
+  private formerChildren(folder: NodeId, name?: string): Iterable<NodeId> {
+    const { history, tables, root } = this.replica;
+    const found: NodeId[] = [];
+    let [commits, departed] = [-1, null as ReadonlySet<NodeId> | null];
+    for (const id of nodesOnceIn(tables, folder, name)) {
+      if (found.push(id) <= FORMER_CHILDREN_READ_MIN) continue;
+      if (commits < 0) {
+        // In a deleted folder, a child's visibility can change without an op on that child.
+        commits =
+          folder !== root && dependsOnChildren(this.node(folder))
+            ? Infinity
+            : countCommitsBeyond(history, frontierNow(history), this.searched);
+      }
+      if (found.length <= commits) continue;
+      departed ??= this.departedNodes();
+      if (found.length > departed.size) return departed;
+    }
+    return found;
+  }
+
+  /** The worknodes that a later op or entry may have taken out of a folder. */
+  private departedNodes(): ReadonlySet<NodeId> {
+    const { history, fold, strong } = this.replica;
+    // The present may have gone on since the last call.
+    const now = frontierNow(history);
+    for (const ref of commitsBeyond(history, now, this.searched)) {
+      if (history.record(ref)?.state !== 'live') continue;
+      for (const group of fold.groups.of(history.commit(ref))) {
+        for (const op of group?.ops ?? [])
+          if (op.op === 'delete' || op.op === 'place') this.departed.add(op.node);
+      }
+    }
+    this.searched = now;
+    return this.departed.union(new Set(strong.history.nodesWrittenBetween(this.strongIndex)));
   }
 
   private rewind(id: NodeId, isFolded: boolean): void {
@@ -166,9 +219,7 @@ export class PastFold extends OverlayFold {
 
 /** Whether an op that has shaped a record is outside of a frontier. */
 export function hasOpsBeyond(node: NodeRecord, frontier: Frontier): boolean {
-  const touches = Array.from(node.touches, ([log, seq]) => ({ log, seq }));
-  const newest = [...touches, ...node.deletes, ...(node.document?.last.values() ?? [])];
-  return newest.some((ref) => !includes(frontier, ref));
+  return newestOpsOf(node).some((ref) => !includes(frontier, ref));
 }
 
 /** True for a folder that may be visible only because one of its children is. */

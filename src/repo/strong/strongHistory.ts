@@ -4,8 +4,17 @@
  */
 import { fromHex, toHex } from '../../core/bytes.js';
 import { RecentCache } from '../../core/collections.js';
-import type { Canonical } from '../../core/encoding/canonical.js';
-import { hex, id, list, record, uint, type Codec } from '../../core/encoding/codec.js';
+import { decodeCanonical, encodeCanonical, type Canonical } from '../../core/encoding/canonical.js';
+import {
+  bytes,
+  hex,
+  id,
+  list,
+  nullable,
+  record,
+  uint,
+  type Codec,
+} from '../../core/encoding/codec.js';
 import { assert } from '../../core/errors.js';
 import { HLC_CODEC } from '../../core/model/commit.js';
 import {
@@ -23,7 +32,7 @@ import {
   type StrongChange,
   type StrongEffect,
 } from '../../core/model/strong.js';
-import { applyStrongChanges, type StrongNode } from '../fold/strong.js';
+import { applyStrongChanges, STRONG_NODE, type StrongNode } from '../fold/strong.js';
 import type { CommitRef } from '../history/history.js';
 import { keyPrefixOfId, requireUnambiguousMatch } from '../history/idPrefix.js';
 import { decodeSeq, encodeSeq } from '../index/records.js';
@@ -59,6 +68,11 @@ const CHANGE: Codec<Omit<StrongChange, 'basis'>> = record('change', {
 });
 const COUNTS = record('counts', { commits: uint('commits'), messages: uint('messages') });
 const COMMIT_REF = record('commit', { log: id('log', 16), seq: uint('seq') });
+/** `due` counts down the worknode's entries until the next one with a state. */
+const TOUCH = record('touch', { due: uint('entries'), state: nullable(bytes('state')) });
+const ENTRIES_PER_STATE = 8;
+/** A large state is stored less often, or the renewals of a claim would fill the index with its text. */
+const STATE_BYTES_PER_ENTRY = 256;
 const LOG_ID_CHARS = 32;
 const CHANGES_CACHED_MIN = 16;
 
@@ -83,19 +97,35 @@ export class StrongHistory {
     const { tables } = this;
     const { index, hlc, author, effects } = change;
     tables.write(key.strongChange(index), CHANGE, change);
-    for (const { node } of effects) tables.setFlag(key.strongTouch(node, index));
+    for (const node of new Set(effects.map((effect) => effect.node))) this.addTouch(node, index);
     if (hlcToHex(hlc) > toHex(tables.get(key.meta('strongTime')) ?? new Uint8Array())) {
       tables.put(key.meta('strongTime'), fromHex(hlcToHex(hlc)));
       tables.put(key.strongTime(hlc), encodeSeq(index));
     }
     const writes = effects.filter(isWriteEffect);
     if (writes.length === 0) return;
+    tables.setFlag(key.strongWriting(index));
     if ((change.basis?.size ?? 0) === 0) tables.setFlag(key.withoutBasis(index));
     const at = stampOf(change);
     tables.put(key.strongCommits(null) + at, fromHex(author));
     for (const { node } of writes) tables.put(key.strongCommits(node) + at, fromHex(author));
     tables.put(key.strongRequest(change.request), encodeSeq(index));
     this.count(author, 'commits');
+  }
+
+  /** Stores the worknode's state now and then, so that `nodeAt` needn't begin at its first entry. */
+  private addTouch(node: NodeId, index: number): void {
+    const { tables } = this;
+    const at = key.strongTouch(node, index);
+    const [last] = tables.before(key.strongTouchesOf(node), at);
+    const due =
+      (last ? TOUCH.decode(decodeCanonical(last[1], last[1].byteLength)).due : ENTRIES_PER_STATE) -
+      1;
+    tables.write(at, TOUCH, { due, state: null });
+    if (due > 0) return;
+    const state = encodeCanonical(STRONG_NODE.encode(this.nodeAt(node, index)));
+    const gap = Math.max(ENTRIES_PER_STATE, Math.ceil(state.byteLength / STATE_BYTES_PER_ENTRY));
+    tables.write(at, TOUCH, { due: gap, state });
   }
 
   /**
@@ -204,8 +234,22 @@ export class StrongHistory {
 
   /** The indexes of the strong commits after an entry. */
   *commitIndexesAfter(after: number): Iterable<number> {
-    for (const [at] of this.tables.from(key.table('strongChange'), key.strongChange(after + 1)))
-      if (this.change(seqOfKey(at)).effects.some(isWriteEffect)) yield seqOfKey(at);
+    for (const [at] of this.tables.from(key.table('strongWriting'), key.strongWriting(after + 1)))
+      yield seqOfKey(at);
+  }
+
+  /** The last strong commit up to an entry; 0 if none. */
+  lastCommitIndex(upTo: number): number {
+    const found = this.tables.floor(key.table('strongWriting'), key.strongWriting(upTo));
+    return found === undefined ? 0 : seqOfKey(found[0]);
+  }
+
+  /** The worknodes that the strong commits after `after`, and up to `upTo`, write. May repeat some. */
+  *nodesWrittenBetween(after: number, upTo = Infinity): Generator<NodeId> {
+    for (const index of this.commitIndexesAfter(after)) {
+      if (index > upTo) return;
+      for (const { node } of this.commit(index).writes) yield node;
+    }
   }
 
   /** The worknodes of the entries after `after`, and up to `upTo`. May repeat some. */
@@ -218,7 +262,18 @@ export class StrongHistory {
 
   /** A worknode's state after the entry `index`. */
   nodeAt(node: NodeId, index: number): StrongNode | null {
-    return applyStrongChanges(this.changesOf(node, index), () => null).get(node) ?? null;
+    let [start, from] = [null as StrongNode | null, 0];
+    const end = key.strongTouch(node, index + 1);
+    for (const [at, row] of this.tables.before(key.strongTouchesOf(node), end)) {
+      const { state } = TOUCH.decode(decodeCanonical(row, row.byteLength));
+      if (state === null) continue;
+      [start, from] = [
+        STRONG_NODE.decode(decodeCanonical(state, state.byteLength)),
+        seqOfKey(at) + 1,
+      ];
+      break;
+    }
+    return applyStrongChanges(this.changesOf(node, index, from), () => start).get(node) ?? start;
   }
 
   /** The entries with an effect on a worknode, oldest first, without their other effects. */

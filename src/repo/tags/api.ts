@@ -22,8 +22,12 @@ export {
   isTagCommit,
   isTagPlace,
   listTags,
+  mayHaveMoveAbout,
   moveInCommit,
+  movesAbout,
+  movesFrom,
   movesOfTag,
+  namesOfDeployedTags,
   placeholderOfTag,
   placesOfTag,
   storedMoves,
@@ -31,6 +35,7 @@ export {
   type TagMove,
   type TagPlace,
 } from './moves.js';
+export { RECORD_MARK, recordInMessage, type MoveTopic } from '../fold/tagIndex.js';
 export { forgottenServers, type ForgottenServer } from './forgottenServers.js';
 export { keepingOrders } from './keptFiles.js';
 export { hasParts, partKeysOf, withPathsOf } from './parts.js';

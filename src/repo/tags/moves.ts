@@ -11,10 +11,10 @@ import { hlcMs, stampTime, type Hlc } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { namePlaceholderId } from '../../core/model/strong.js';
-import { indexIdOfTag } from '../fold/tagIndex.js';
-import type { CommitRef } from '../history/history.js';
-import { oldestOpRefOfNode } from '../index/touches.js';
-import { liveOpLocationsOnNode } from '../fold/nodeOps.js';
+import { indexIdOfTag, tagRow, tagRows, type MoveTopic } from '../fold/tagIndex.js';
+import { commitKey, type CommitRef } from '../history/history.js';
+import { newestOpRefsOfNode, oldestOpRefOfNode } from '../index/touches.js';
+import { liveLocation, liveOpLocationsOnNode, type OpLocation } from '../fold/nodeOps.js';
 import type { ReplicaState } from '../replicaState.js';
 import {
   forgottenInOp,
@@ -58,19 +58,20 @@ export function isTagPlace(move: TagMove | undefined): move is TagPlace {
 export function findTag(replica: ReplicaState, name: string): Tag | null {
   const [move] = movesOfTag(replica, name);
   if (!isTagPlace(move)) return null;
-  const unseen = storedMoves(replica, name, move.ref);
+  const { tables, history } = replica;
+  const hasSeenAll = tagRow(tables, name).tips.every((tip) => history.inPast(tip, move.ref));
+  const unseen = hasSeenAll ? [] : storedMoves(replica, name, move.ref);
   return { ...move, rivals: rivalsAmong(replica, move, unseen) };
 }
 
 /** Sorted by name. */
 export function listTags(replica: ReplicaState): readonly Tag[] {
-  const byName = [...Map.groupBy(storedMoves(replica), ({ name }) => name)];
-  return byName
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([name, stored]) => {
-      const [move] = countingMoves(replica, name, stored);
-      return isTagPlace(move) ? [{ ...move, rivals: rivalsAmong(replica, move, stored) }] : [];
-    });
+  return tagRows(replica.tables).flatMap(({ name }) => findTag(replica, name) ?? []);
+}
+
+/** The tags that `wn deploy` has moved, also deleted ones. Sorted. Reads no move. */
+export function namesOfDeployedTags({ tables }: ReplicaState): readonly string[] {
+  return tagRows(tables).flatMap(({ name, hasRecords }) => (hasRecords ? name : []));
 }
 
 const RECENT_MOVES_MAX = 200;
@@ -80,8 +81,8 @@ const RECENT_MOVES_MAX = 200;
  * knew the one before.
  */
 export function contestedTags(replica: ReplicaState): readonly Tag[] {
-  const { history, fold, root } = replica;
-  if (fold.node(root).touches.size < 2) return [];
+  const { history, root } = replica;
+  if (history.logCount < 2) return [];
   let [later, count] = [null as CommitRef | null, 0];
   for (const { ref } of liveOpLocationsOnNode(replica, root, 'newest first')) {
     if (later !== null && !history.inPast(ref, later))
@@ -95,6 +96,43 @@ export function contestedTags(replica: ReplicaState): readonly Tag[] {
 /** The moves that count, newest first. Reads only as far as the caller does. */
 export function movesOfTag(replica: ReplicaState, name: string): Generator<TagMove> {
   return countingMoves(replica, name, storedMoves(replica, name));
+}
+
+/** Those of `movesOfTag` whose records have a topic. Reads few others. */
+export function* movesAbout(
+  replica: ReplicaState,
+  name: string,
+  topic: MoveTopic,
+): Generator<TagMove> {
+  const listedAt = indexIdOfTag(replica.root, name, topic);
+  for (const place of liveOpLocationsOnNode(replica, listedAt, 'newest first'))
+    for (const move of readMove(replica, place, name)) yield* movesFrom(replica, move).take(1);
+}
+
+/** False only if `movesAbout` has none. Reads no commit. */
+export function mayHaveMoveAbout(
+  { tables, root }: ReplicaState,
+  name: string,
+  topic: MoveTopic,
+): boolean {
+  return oldestOpRefOfNode(tables, indexIdOfTag(root, name, topic)) !== undefined;
+}
+
+/** The part of `movesOfTag` that begins with this move. Empty unless the move counts. */
+export function* movesFrom(replica: ReplicaState, first: TagMove): Generator<TagMove> {
+  const { history, tables, root } = replica;
+  const { name, hlc, proposal } = first;
+  // Whether an ordinary move counts also depends on the later ones.
+  const upTo = proposal === null ? undefined : hlc;
+  const stored = Iterator.from(newestOpRefsOfNode(tables, indexIdOfTag(root, name), upTo))
+    .flatMap((touch) => liveLocation(history, touch))
+    .flatMap((place) => readMove(replica, place, name));
+  let isFound = false;
+  for (const move of countingMoves(replica, name, stored)) {
+    isFound ||= move.hlc === hlc && commitKey(move.ref) === commitKey(first.ref);
+    if (isFound) yield move;
+    else if (move.hlc < hlc) return;
+  }
 }
 
 /** Where a tag has stood, newest first: item n is `NAME@{n}`. A move to equal files is no new place. */
@@ -115,20 +153,31 @@ export function* storedMoves(
   name?: string,
   unseenBy?: CommitRef,
 ): Generator<TagMove> {
-  const { history, fold, root } = replica;
+  const { history, root } = replica;
   const seenLogs = new Set<string>();
   const listedAt = name === undefined ? root : indexIdOfTag(root, name);
-  for (const { ref, index, at } of liveOpLocationsOnNode(replica, listedAt, 'newest first')) {
+  for (const place of liveOpLocationsOnNode(replica, listedAt, 'newest first')) {
+    const { ref } = place;
     if (unseenBy !== undefined && (seenLogs.has(ref.log) || history.inPast(ref, unseenBy))) {
       seenLogs.add(ref.log);
       continue;
     }
-    const stored = moveInOp(fold.groups.op(history, ref, index));
-    if (stored === null || (name ?? stored.name) !== stored.name) continue;
-    const author = history.log(ref.log)?.dev ?? '';
-    const move = { ...stored, ref, hlc: stampTime(at), author, entry: null };
-    if (hadRightToTag(replica, move)) yield move;
+    yield* readMove(replica, place, name);
   }
+}
+
+/** Empty unless the op is a move of that tag, by an author who may move tags. */
+function readMove(
+  replica: ReplicaState,
+  { ref, index, at }: OpLocation,
+  name?: string,
+): readonly TagMove[] {
+  const { history, fold } = replica;
+  const stored = moveInOp(fold.groups.op(history, ref, index));
+  if (stored === null || (name ?? stored.name) !== stored.name) return [];
+  const author = history.log(ref.log)?.dev ?? '';
+  const move = { ...stored, ref, hlc: stampTime(at), author, entry: null };
+  return hadRightToTag(replica, move) ? [move] : [];
 }
 
 /** The verdict on the commit asks only for `write`, because earlier versions know no tags. */
@@ -147,24 +196,31 @@ function* countingMoves(
   name: string,
   stored: Iterable<TagMove>,
 ): Generator<TagMove> {
-  const decisions = new Map(decisionsOn(replica, name));
+  const decisionAfter = decisionsOn(replica, name);
+  const accepted = new Set<number>();
   /** Ordinary moves that an older decision may yet overrule. */
   const waiting: TagMove[] = [];
   let firstDecided: CommitRef | null = null;
   const counts = ({ ref }: TagMove): boolean =>
     firstDecided === null || replica.history.inPast(ref, firstDecided);
+  /** The oldest decision whose proposal hasn't come yet. Only an ordinary move needs it. */
+  let open: Decision | null | undefined;
   for (const move of stored) {
     if (move.proposal === null) {
-      if (decisions.size > 0) waiting.push(move);
+      if (open === undefined) open = decisionAfter(0);
+      while (open !== null && (open.nonce === null || accepted.has(open.index)))
+        open = decisionAfter(open.index);
+      if (open !== null) waiting.push(move);
       else if (counts(move)) yield move;
       continue;
     }
-    const key = keyOfDecision(move.author, move.proposal.nonce, move.proposal.after);
-    const entry = decisions.get(key);
-    if (entry === undefined) continue;
-    decisions.delete(key);
+    // Nobody can have the group accept another device's proposal, or an old one again.
+    const decision = decisionAfter(move.proposal.after);
+    if (decision?.author !== move.author || decision.nonce !== move.proposal.nonce) continue;
+    if (accepted.has(decision.index)) continue;
+    accepted.add(decision.index);
     firstDecided = move.ref;
-    yield { ...move, entry };
+    yield { ...move, entry: decision.index };
   }
   yield* waiting.filter(counts);
 }
@@ -173,35 +229,39 @@ export function placeholderOfTag({ root }: ReplicaState, name: string): NodeId {
   return namePlaceholderId(root, placeholderNameOfTag(name));
 }
 
-/** One release asks dozens of times, and a tag has an entry for each of its releases. */
-const knownDecisions = new WeakMap<object, ReadonlyMap<string, number>>();
+/** An entry that wrote a tag's placeholder. */
+interface Decision {
+  readonly index: number;
+  readonly author: DeviceId;
+  /** Null if it wrote another value. */
+  readonly nonce: string | null;
+}
 
-/** The index of each entry that wrote the tag's placeholder, by `keyOfDecision`. */
-function decisionsOn(replica: ReplicaState, name: string): ReadonlyMap<string, number> {
+/**
+ * Finds the decision that follows the one of an entry, or the first one for 0. Null if there is none,
+ * or if that entry is no decision.
+ */
+function decisionsOn(replica: ReplicaState, name: string): (after: number) => Decision | null {
   const placeholder = placeholderOfTag(replica, name);
-  // Each decision replaces this object.
-  const { strong } = replica.view.record(placeholder);
-  if (strong === null) return new Map();
-  return knownDecisions.getOrInsertComputed(strong, () => readDecisions(replica, placeholder));
-}
-
-function readDecisions(replica: ReplicaState, placeholder: NodeId): ReadonlyMap<string, number> {
-  const decisions = new Map<string, number>();
-  let after = 0;
-  const changes = replica.strong.history.changesOf(placeholder);
-  for (const { index, author, effects } of changes) {
-    const write = effects.findLast((effect) => effect.effect === 'set');
-    if (write === undefined) continue;
-    if (write.value instanceof Uint8Array)
-      decisions.set(keyOfDecision(author, toHex(write.value), after), index);
-    after = index;
-  }
-  return decisions;
-}
-
-/** Nobody can have the group accept another device's proposal, or an old one again. */
-function keyOfDecision(author: DeviceId, nonce: string, after: number): string {
-  return `${author} ${nonce} ${after}`;
+  return (after) => {
+    // The proposal's author has chosen this number, which may not even fit into a key.
+    if (after > replica.strong.index) return null;
+    let previous = 0;
+    for (const change of replica.strong.history.changesOf(placeholder, Infinity, after)) {
+      const { index, author, effects } = change;
+      const write = effects.findLast((effect) => effect.effect === 'set');
+      if (write === undefined) continue;
+      if (index === after) previous = index;
+      else if (previous !== after) return null;
+      else
+        return {
+          index,
+          author,
+          nonce: write.value instanceof Uint8Array ? toHex(write.value) : null,
+        };
+    }
+    return null;
+  };
 }
 
 function rivalsAmong(

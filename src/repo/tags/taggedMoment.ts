@@ -14,7 +14,7 @@ import { includes, type Frontier } from '../history/frontier.js';
 import type { CommitRef, History } from '../history/history.js';
 import { incompleteCommits } from '../history/incomplete.js';
 import { movedLogs } from '../history/movedLogs.js';
-import { voidSeqs } from '../index/commits.js';
+import { key as tableKey } from '../index/tables.js';
 import { strongIndexAt, type Moment } from '../past/past.js';
 import type { ReplicaState } from '../replicaState.js';
 import type { StoredMoment, TaggedHead, VoidRange } from './format.js';
@@ -37,7 +37,7 @@ export function describeMoment(replica: ReplicaState, moment: Moment): StoredMom
   return {
     heads: history.newestOf(moment.frontier).map((at) => ({ ...at, salt: saltOf(replica, at) })),
     entry: lastWritingEntry(replica, strongIndexAt(replica, moment)),
-    voided: voidRanges(replica, moment.frontier),
+    voided: voidRanges(history, moment.frontier),
     purges: purges.all.length,
   };
 }
@@ -132,34 +132,22 @@ function findHead(replica: ReplicaState, { log, seq, salt }: TaggedHead): Commit
   return [...(salt.length > 0 ? repeats : []), { log, seq }].find(isHead) ?? null;
 }
 
-const ENTRIES_READ_MAX = 32;
-
 /** Later entries only concern claims, so a recovery that drops them leaves the state intact. */
 function lastWritingEntry({ strong }: ReplicaState, upTo: number): StoredMoment['entry'] {
-  const entryAt = (index: number): StoredMoment['entry'] => {
-    const request = strong.history.requestAt(index);
-    return request !== null && strong.history.commit(index).writes.length > 0
-      ? { index, request }
-      : null;
-  };
-  for (let index = upTo; index > Math.max(0, upTo - ENTRIES_READ_MAX); index--) {
-    const entry = entryAt(index);
-    if (entry !== null) return entry;
-  }
-  // Each release adds claims and moves of tags, so the last write may be thousands of entries back.
-  let last = 0;
-  for (const { index } of strong.history.commits()) if (index <= upTo) last = Math.max(last, index);
-  return entryAt(last);
+  const index = strong.history.lastCommitIndex(upTo);
+  return index === 0 ? null : { index, request: strong.history.requestAt(index)! };
 }
 
-function voidRanges({ history, tables }: ReplicaState, frontier: Frontier): readonly VoidRange[] {
+function voidRanges(history: History, frontier: Frontier): readonly VoidRange[] {
   const ranges: { log: LogId; first: number; last: number }[] = [];
-  for (const [log, end] of frontier) {
-    for (const seq of voidSeqs(tables, history.log(log)!.number, end)) {
-      const open = ranges.at(-1);
-      if (open?.log === log && open.last === seq - 1) open.last = seq;
-      else ranges.push({ log, first: seq, last: seq });
-    }
+  const voided = history.tables
+    .suffixes(tableKey.table('voidCommit'))
+    .map((row) => history.refOfKey(row))
+    .filter((ref) => includes(frontier, ref));
+  for (const { log, seq } of voided) {
+    const open = ranges.at(-1);
+    if (open?.log === log && open.last === seq - 1) open.last = seq;
+    else ranges.push({ log, first: seq, last: seq });
   }
   return ranges;
 }
@@ -172,7 +160,7 @@ function verdictsThatChanged(
 ): Moment['verdicts'] | null {
   const { history, authority } = replica;
   if (authority.revocations.all.length + restampedLogs(history).length === 0) return null;
-  const now = voidRanges(replica, frontier);
+  const now = voidRanges(history, frontier);
   const clipped = then.map((range) => ({
     ...range,
     first: Math.max(range.first, history.log(range.log)?.firstSeq ?? 0),

@@ -1,8 +1,10 @@
 /** What `wn deploy` says in the message of a tag's move (docs/design/deploy.md). Jobs and servers read it. */
-import { parseJson } from '../../core/encoding/json.js';
 import type { Replica } from '../../repo/replica.js';
 import {
+  movesAbout,
   movesOfTag,
+  RECORD_MARK,
+  jsonInMessage,
   type TagMove,
   TAG_STATE_CODEC,
   type TagState,
@@ -14,9 +16,6 @@ import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.
 
 export const BUILD_NAME_CHARS_MAX = 100;
 const BUILD_NAME = new RegExp(`^[^\\p{C}]{1,${BUILD_NAME_CHARS_MAX}}$`, 'u');
-
-/** The last line of a move's message begins like this. JSON follows. */
-const RECORD_MARK = 'wn-deploy: ';
 
 /** The file whose claim gives a job its turn. */
 export const LOCK_FILE = 'deploy.md';
@@ -88,9 +87,7 @@ export function recordOfMove(
 }
 
 export function recordInMessage(message: string | null | undefined): MoveRecord | null {
-  const line = message?.split('\n').at(-1);
-  if (line?.startsWith(RECORD_MARK) !== true) return null;
-  const record = parseJson(line.slice(RECORD_MARK.length)) as MoveRecord | null;
+  const record = jsonInMessage(message ?? undefined) as MoveRecord | null;
   if (!Array.isArray(record?.tags) || !(record.build === null || isBuildName(record.build)))
     return null;
   if (record.step !== 'release') return record;
@@ -153,12 +150,15 @@ export function unfinishedTest(
     if (record?.step !== 'release' || record.undoes !== undefined) return false;
     // The tag may be a stage of another production.
     const tag = finishTagOf(record.tags.at(-1)!);
-    const finishes = unread.getOrInsertComputed(tag, () => movesOfTag(replica, tag));
-    while (!finishedRuns.has(record.run) && (oldestRead.get(tag) ?? move.hlc) >= move.hlc) {
+    const list = `${tag} ${record.build}`;
+    const finishes = unread.getOrInsertComputed(list, () =>
+      movesAbout(replica, tag, `build ${record.build}`),
+    );
+    while (!finishedRuns.has(record.run) && (oldestRead.get(list) ?? move.hlc) >= move.hlc) {
       const next = finishes.next();
       if (next.done === true) break;
       finishedRuns.add(recordOfMove(replica, next.value)?.run);
-      oldestRead.set(tag, next.value.hlc);
+      oldestRead.set(list, next.value.hlc);
     }
     return !finishedRuns.has(record.run);
   };
