@@ -74,10 +74,7 @@ export const THRESHOLDS = {
   'repo/fold/fieldSummaries.ts': { FIELDS_MAX: FEW, FRONT_MATTER_BYTES_MAX: [8, 128] },
   'repo/fold/fold.ts': { NODES_CACHED_MIN: SOME, PART_NODES_KEPT_MAX: FEW },
   'repo/fold/ops.ts': { GROUPS_CACHED_MIN: FEW, SMALL_COMMIT_BYTES_MAX: BYTES },
-  'repo/fold/recordCheckpoints.ts': {
-    WRITES_PER_CHECKPOINT: [1, 2],
-    FIRST_CHECKPOINT_WRITES: [1, 3],
-  },
+  'repo/fold/recordCheckpoints.ts': { REWRITES_PER_CHECKPOINT: [1, 2] },
   'repo/fold/storedTexts.ts': {
     REFERRED_BYTES_MIN: [4, 128],
     FULL_PIECE_BYTES: [16, 256],

@@ -552,6 +552,7 @@ export class Fold {
   /** Encodes changes into the index's overlay. */
   save(): void {
     this.documents.save();
+    this.checkpoints.save();
     this.summaries.save(this.changed);
     for (const [id, node] of this.changed) {
       this.cached.delete(id);
@@ -572,6 +573,7 @@ export class Fold {
     this.saved.clear();
     this.changed.clear();
     this.documents.refresh();
+    this.checkpoints.refresh();
     this.summaries.refresh();
     this.folders.refresh();
     this.touches.refresh();

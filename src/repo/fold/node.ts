@@ -74,8 +74,8 @@ export interface NodeRecord {
   /** The newest live op in each log, except deletes. */
   readonly touches: ReadonlyMap<LogId, number>;
   readonly fields: NodeFieldStates;
-  /** The number of live ops that wrote a field, which spaces the record's checkpoints. */
-  readonly writes: number;
+  /** The number of live ops that wrote a field again. It spaces the record's checkpoints. */
+  readonly rewrites: number;
   readonly document: DocumentHeads | null;
   /** The newest live op, including deletes. */
   readonly updated: Stamp | null;
@@ -100,7 +100,7 @@ export const EMPTY_NODE: NodeRecord = {
   revived: new Map(),
   touches: new Map(),
   fields: emptyFields(),
-  writes: 0,
+  rewrites: 0,
   document: null,
   updated: null,
   shown: false,
@@ -124,7 +124,7 @@ export function copyNodeWith(node: NodeRecord, change: Partial<NodeRecord>): Nod
     revived: change.revived ?? node.revived,
     touches: change.touches ?? node.touches,
     fields: change.fields ?? node.fields,
-    writes: change.writes ?? node.writes,
+    rewrites: change.rewrites ?? node.rewrites,
     document: change.document === undefined ? node.document : change.document,
     updated: change.updated === undefined ? node.updated : change.updated,
     shown: change.shown ?? node.shown,
@@ -144,8 +144,8 @@ export function withOpRecorded(
 ): NodeRecord {
   const seq = Math.max(node.touches.get(ref.log) ?? -1, ref.seq);
   const touches = withEntry(node.touches, ref.log, seq);
-  const writes = node.writes + (fields === node.fields ? 0 : 1);
-  return copyNodeWith(node, { touches, fields, writes, updated: newerStamp(node.updated, at) });
+  const rewrites = node.rewrites + Number(fields !== node.fields && fields.size === node.fields.size);
+  return copyNodeWith(node, { touches, fields, rewrites, updated: newerStamp(node.updated, at) });
 }
 
 /** A history that has these commits has all ops that have shaped the record. */
@@ -210,7 +210,7 @@ export function encodeNode(node: NodeRecord): Uint8Array {
     node.conflict,
     node.kids,
     STRONG_NODE.encode(node.strong),
-    node.writes,
+    node.rewrites,
   ];
   parts.push(fromHex(ids + (document?.origin ?? '')));
   return encodeCanonical(parts);
@@ -231,14 +231,15 @@ export function putNode(tables: Tables, id: NodeId, node: NodeRecord): void {
 /** Folds the ops of a short record. */
 function foldNewFile({ at, parent, name, seq, offset, ops }: NewFile): NodeRecord {
   const [log, time] = [stampLog(at), stampTime(at)];
-  let { fields, writes, document } = EMPTY_NODE;
+  let { fields, rewrites, document } = EMPTY_NODE;
   let updated = at;
   for (let count = 1; count < ops.length; count++) {
     const op = ops[count]!;
     updated = stamp(time + BigInt(count), log);
     if (op.length > 1) {
       const written = applyFieldOp(fields, op[1]!, op[2]!, op[3]!, log, updated);
-      if (written !== null) [fields, writes] = [written, writes + 1];
+      if (written?.size === fields.size) rewrites += 1;
+      fields = written ?? fields;
     } else {
       const head = { log, seq, index: offset + count };
       const [last, origin] = [withEntry(NO_OPS, log, head), updated.slice(0, TIME_DIGITS)];
@@ -255,7 +256,7 @@ function foldNewFile({ at, parent, name, seq, offset, ops }: NewFile): NodeRecor
     placed,
     touches,
     fields,
-    writes,
+    rewrites,
     document,
     updated,
     shown: true,
@@ -283,7 +284,7 @@ export function decodeNode(bytes: Uint8Array): NodeRecord {
     revived: reader.newest(parts[6]),
     touches: reader.newest(parts[7]),
     fields: decodeFields(parts[9] ?? null),
-    writes: asUint(parts[14], 'writes'),
+    rewrites: asUint(parts[14], 'rewrites'),
     document: parts[8] === null ? null : reader.document(parts[8]),
     updated,
     shown: parts[10] === true,

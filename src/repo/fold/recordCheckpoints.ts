@@ -5,7 +5,10 @@
  *
  * A checkpoint is the fold of exactly the ops up to its stamp `updated`. So an op that arrives late
  * removes the checkpoints after it.
+ *
+ *   row = `updated`, record
  */
+import { concat, fromHex, toHex } from '../../core/bytes.js';
 import { stamp, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { History } from '../history/history.js';
@@ -13,9 +16,8 @@ import { key, type Key, type Tables } from '../index/tables.js';
 import { newestOpRefsOfNode, type NodeOpRef } from '../index/touches.js';
 import { decodeNode, encodeNode, newestOpsOf, type NodeRecord } from './node.js';
 
-const WRITES_PER_CHECKPOINT = 4;
-/** Most files never get this many writes, and so need no rows. */
-const FIRST_CHECKPOINT_WRITES = 8;
+const REWRITES_PER_CHECKPOINT = 4;
+const STAMP_BYTES = 24;
 
 interface ResumedRecord {
   readonly record: NodeRecord;
@@ -25,6 +27,8 @@ interface ResumedRecord {
 
 export class RecordCheckpoints {
   private readonly tables: Tables;
+  /** By `rewrites`. A long fold drops most of them again, so only `save` encodes them. */
+  private readonly unsaved = new Map<NodeId, Map<number, NodeRecord>>();
 
   constructor(private readonly history: History) {
     this.tables = history.tables;
@@ -32,27 +36,43 @@ export class RecordCheckpoints {
 
   /** Call it for each new op, with the worknode's records around it. */
   noteOp(id: NodeId, at: Stamp, before: NodeRecord, after: NodeRecord): void {
-    const { writes } = after;
-    if (writes < FIRST_CHECKPOINT_WRITES) return;
-    if (before.updated !== null && at <= before.updated) this.forgetFrom(id, at);
-    if (writes === before.writes || writes % WRITES_PER_CHECKPOINT !== 0) return;
+    const { rewrites, strong, created } = after;
+    if (rewrites < REWRITES_PER_CHECKPOINT && strong === null) return;
+    if (before.updated !== null && at <= before.updated) this.forget(id, at);
+    if (rewrites === before.rewrites || rewrites % REWRITES_PER_CHECKPOINT !== 0) return;
     // The strong log can change what earlier ops mean, and a folder's place depends on other folders.
-    if (after.strong !== null || after.created?.type === 'folder') return;
-    this.tables.put(key.recordCheckpoint(id, writes), encodeNode(after));
-    // Of the numbers with the same lowest bit, only the newest stays.
-    const count = writes / WRITES_PER_CHECKPOINT;
-    const replaced = writes - 2 * (count & -count) * WRITES_PER_CHECKPOINT;
-    if (replaced >= FIRST_CHECKPOINT_WRITES) this.tables.remove(key.recordCheckpoint(id, replaced));
+    if (strong !== null || created?.type === 'folder') return;
+    const unsaved = this.unsaved.getOrInsertComputed(id, () => new Map()).set(rewrites, after);
+    // Of the checkpoints whose numbers have the same lowest bit, only the newest stays.
+    const number = rewrites / REWRITES_PER_CHECKPOINT;
+    const replaced = rewrites - 2 * (number & -number) * REWRITES_PER_CHECKPOINT;
+    if (replaced > 0 && !unsaved.delete(replaced))
+      this.tables.remove(key.recordCheckpoint(id, replaced));
   }
 
-  /** Call it if the verdict on one of the worknode's ops changes. */
-  forget(id: NodeId): void {
-    this.tables.removeAll(prefixOf(id));
+  /** Removes the checkpoints from a stamp on. Remove all if the verdict on one of the ops changes. */
+  forget(id: NodeId, from: Stamp = ''): void {
+    const unsaved = this.unsaved.get(id);
+    for (const [rewrites, { updated }] of unsaved ?? []) if (updated! >= from) unsaved!.delete(rewrites);
+    for (const [row, bytes] of this.tables.prefix(prefixOf(id), { reverse: true })) {
+      if (toHex(bytes.subarray(0, STAMP_BYTES)) < from) break;
+      this.tables.remove(row);
+    }
   }
 
-  private forgetFrom(id: NodeId, at: Stamp): void {
-    for (const [row, bytes] of [...this.tables.prefix(prefixOf(id))])
-      if (decodeNode(bytes).updated! >= at) this.tables.remove(row);
+  save(): void {
+    for (const [id, records] of this.unsaved) {
+      for (const [rewrites, record] of records) {
+        const row = concat([fromHex(record.updated!), encodeNode(record)]);
+        this.tables.put(key.recordCheckpoint(id, rewrites), row);
+      }
+    }
+    this.unsaved.clear();
+  }
+
+  /** Drops what isn't saved. */
+  refresh(): void {
+    this.unsaved.clear();
   }
 
   /**
@@ -60,9 +80,9 @@ export class RecordCheckpoints {
    * has ops since, because a text has checkpoints of its own.
    */
   resume(id: NodeId, present: NodeRecord): ResumedRecord | null {
-    if (present.writes < FIRST_CHECKPOINT_WRITES || present.strong !== null) return null;
+    if (present.rewrites < REWRITES_PER_CHECKPOINT || present.strong !== null) return null;
     for (const [, bytes] of this.tables.prefix(prefixOf(id), { reverse: true })) {
-      const record = decodeNode(bytes);
+      const record = decodeNode(bytes.subarray(STAMP_BYTES));
       if (record.document?.size !== present.document?.size) return null;
       if (newestOpsOf(record).some((ref) => this.history.record(ref) === null)) continue;
       const rest = this.opsAfter(id, record.updated!);

@@ -49,7 +49,7 @@ export function tagRows(tables: Tables): readonly (TagRow & { readonly name: str
   const table = key.table('tag');
   return Array.from(tables.prefix(table), ([at, bytes]) => ({
     name: Buffer.from(at.slice(table.length), 'hex').toString(),
-    ...TAG_ROW.decode(decodeCanonical(bytes)),
+    ...TAG_ROW.decode(decodeCanonical(bytes, bytes.byteLength)),
   }));
 }
 
