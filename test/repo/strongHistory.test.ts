@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { StrongChange } from '../../src/core/model/strong.js';
 import { showId } from '../../src/core/model/ids.js';
+import { applyStrongChanges } from '../../src/repo/fold/strong.js';
 import { Tables } from '../../src/repo/index/tables.js';
 import { StrongHistory } from '../../src/repo/strong/strongHistory.js';
 import { SimKeyValue } from '../sim/keyvalue.js';
@@ -38,6 +39,23 @@ describe('repo/strongHistory', () => {
       [1],
     );
     assert.equal(history.nodeAt(NODE, 0), null);
+  });
+
+  it('gives each state of a long history, and finds the last commit among other entries', () => {
+    const changes = Array.from({ length: 50 }, (_, at): StrongChange => {
+      const terms = { node: NODE, token: at + 1, owner: 'c'.repeat(64), leaseMs: 1, renewal: 0 };
+      const change = entry(at + 1, BigInt(at + 1));
+      return at % 10 < 7 ? change : { ...change, effects: [{ effect: 'claimed', ...terms }] };
+    });
+    const history = historyOf(...changes);
+    for (const { index } of changes) {
+      const expected = applyStrongChanges(changes.slice(0, index), () => null).get(NODE);
+      assert.deepEqual(history.nodeAt(NODE, index), expected, `entry ${index}`);
+    }
+    assert.deepEqual(
+      [0, 7, 10, 11, 99].map((upTo) => history.lastCommitIndex(upTo)),
+      [0, 7, 7, 11, 47],
+    );
   });
 
   it('finds a commit by the beginning of its id, or asks for more of it', () => {

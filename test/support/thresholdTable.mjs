@@ -74,7 +74,10 @@ export const THRESHOLDS = {
   'repo/fold/fieldSummaries.ts': { FIELDS_MAX: FEW, FRONT_MATTER_BYTES_MAX: [8, 128] },
   'repo/fold/fold.ts': { NODES_CACHED_MIN: SOME, PART_NODES_KEPT_MAX: FEW },
   'repo/fold/ops.ts': { GROUPS_CACHED_MIN: FEW, SMALL_COMMIT_BYTES_MAX: BYTES },
-  'repo/fold/recordCheckpoints.ts': { REWRITES_PER_CHECKPOINT: [1, 2] },
+  'repo/fold/recordCheckpoints.ts': {
+    REWRITES_PER_CHECKPOINT: [1, 2],
+    LATER_REWRITES_READ_MAX: [0, 2],
+  },
   'repo/fold/storedTexts.ts': {
     REFERRED_BYTES_MIN: [4, 128],
     FULL_PIECE_BYTES: [16, 256],

@@ -317,15 +317,10 @@ export class Releases {
    * With `build`, only those of that name, for which it reads no others.
    */
   *buildsAt(tag: string, ofAnyJob = false, build?: string): Generator<BuildMove, undefined> {
-    const { replica } = this;
-    if (
-      !ofAnyJob &&
-      tag !== this.production &&
-      !mayHaveMoveAbout(replica, tag, `via ${this.production}`)
-    )
-      return;
+    const ofJobs = ofAnyJob ? null : (`release for ${this.production}` as const);
+    const topic = build === undefined ? ofJobs : (`build ${build}` as const);
     const moves =
-      build === undefined ? movesOfTag(replica, tag) : movesAbout(replica, tag, `build ${build}`);
+      topic === null ? movesOfTag(this.replica, tag) : movesAbout(this.replica, tag, topic);
     for (const move of moves) {
       const record = this.recordOf(move);
       if (!isTagPlace(move) || record?.step !== 'release') continue;

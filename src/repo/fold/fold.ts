@@ -45,7 +45,7 @@ import {
 } from './node.js';
 import { firstOpsOf, newFileOf, type FieldOp, type FirstOps } from './newFiles.js';
 import { opRefsWithEffect, readStoredOp, type StoredOp } from './nodeOps.js';
-import { RecordCheckpoints } from './recordCheckpoints.js';
+import { RecordCheckpoints, type EndedHistory } from './recordCheckpoints.js';
 import { isLargeCommit, isUserEdit, nodeAffectedByOp, OpGroupCache } from './ops.js';
 import { isUnseenByStrongDelete } from './marks.js';
 import { strongIndexSeenAt } from './seen.js';
@@ -270,8 +270,8 @@ export class Fold {
   }
 
   /** Like `refold`, for a history that ends earlier. Reads few of the ops that a checkpoint has. */
-  protected refoldFromCheckpoint(id: NodeId): void {
-    const resumed = this.checkpoints.resume(id, this.node(id));
+  protected refoldFromCheckpoint(id: NodeId, past: EndedHistory): void {
+    const resumed = this.checkpoints.resume(id, this.node(id), past);
     if (resumed !== null) return this.foldOnto(id, resumed.record, resumed.rest);
     const kept = this.documents.resetToCheckpoint(id);
     const isKept = ({ log, seq }: NodeOpRef): boolean =>

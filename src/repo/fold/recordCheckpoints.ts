@@ -14,10 +14,17 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { History } from '../history/history.js';
 import { key, type Key, type Tables } from '../index/tables.js';
 import { newestOpRefsOfNode, type NodeOpRef } from '../index/touches.js';
-import { decodeNode, encodeNode, newestOpsOf, type NodeRecord } from './node.js';
+import { decodeNode, EMPTY_NODE, encodeNode, newestOpsOf, type NodeRecord } from './node.js';
 
 const REWRITES_PER_CHECKPOINT = 4;
+/** Passing over so few later ops costs less than finding where the history ends. */
+const LATER_REWRITES_READ_MAX = 16;
 const STAMP_BYTES = 24;
+
+export interface EndedHistory {
+  /** No op of the history is later. Finding this time reads a record for each log. */
+  readonly endTime: bigint;
+}
 
 interface ResumedRecord {
   readonly record: NodeRecord;
@@ -53,7 +60,8 @@ export class RecordCheckpoints {
   /** Removes the checkpoints from a stamp on. Remove all if the verdict on one of the ops changes. */
   forget(id: NodeId, from: Stamp = ''): void {
     const unsaved = this.unsaved.get(id);
-    for (const [rewrites, { updated }] of unsaved ?? []) if (updated! >= from) unsaved!.delete(rewrites);
+    for (const [rewrites, { updated }] of unsaved ?? [])
+      if (updated! >= from) unsaved!.delete(rewrites);
     for (const [row, bytes] of this.tables.prefix(prefixOf(id), { reverse: true })) {
       if (toHex(bytes.subarray(0, STAMP_BYTES)) < from) break;
       this.tables.remove(row);
@@ -76,26 +84,31 @@ export class RecordCheckpoints {
   }
 
   /**
-   * The newest checkpoint that the history includes. Null if there is none, or if the worknode's text
-   * has ops since, because a text has checkpoints of its own.
+   * Begins at the newest checkpoint that the history includes. Null if the worknode has few writes, or
+   * if its text has ops since that checkpoint, because a text has checkpoints of its own.
    */
-  resume(id: NodeId, present: NodeRecord): ResumedRecord | null {
+  resume(id: NodeId, present: NodeRecord, past: EndedHistory): ResumedRecord | null {
     if (present.rewrites < REWRITES_PER_CHECKPOINT || present.strong !== null) return null;
-    for (const [, bytes] of this.tables.prefix(prefixOf(id), { reverse: true })) {
-      const record = decodeNode(bytes.subarray(STAMP_BYTES));
-      if (record.document?.size !== present.document?.size) return null;
-      if (newestOpsOf(record).some((ref) => this.history.record(ref) === null)) continue;
-      const rest = this.opsAfter(id, record.updated!);
-      return rest.some(({ isText }) => isText) ? null : { record, rest };
-    }
-    return null;
+    const record = this.newestIncluded(id);
+    if (record.document?.size !== present.document?.size) return null;
+    const isFar = present.rewrites - record.rewrites > LATER_REWRITES_READ_MAX;
+    const rest = this.opsAfter(id, record.updated, isFar ? past.endTime : undefined);
+    return rest.some(({ isText }) => isText) ? null : { record, rest };
   }
 
-  private opsAfter(id: NodeId, last: Stamp): readonly NodeOpRef[] {
-    const [found, time] = [[] as NodeOpRef[], stampTime(last)];
-    for (const touch of newestOpRefsOfNode(this.tables, id)) {
+  private newestIncluded(id: NodeId): NodeRecord {
+    for (const [, bytes] of this.tables.prefix(prefixOf(id), { reverse: true })) {
+      const record = decodeNode(bytes.subarray(STAMP_BYTES));
+      if (newestOpsOf(record).every((ref) => this.history.record(ref) !== null)) return record;
+    }
+    return EMPTY_NODE;
+  }
+
+  private opsAfter(id: NodeId, last: Stamp | null, upTo?: bigint): readonly NodeOpRef[] {
+    const [found, time] = [[] as NodeOpRef[], last === null ? -1n : stampTime(last)];
+    for (const touch of newestOpRefsOfNode(this.tables, id, upTo)) {
       if (touch.time < time) break;
-      if (touch.time > time || stamp(time, this.history.logOfNumber(touch.log)) > last)
+      if (touch.time > time || stamp(time, this.history.logOfNumber(touch.log)) > last!)
         found.push(touch);
     }
     return found.reverse();

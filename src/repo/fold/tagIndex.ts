@@ -22,6 +22,8 @@ export const RECORD_MARK = 'wn-deploy: ';
 export type MoveTopic =
   | `build ${string}`
   | 'undo'
+  /** A release by a job with this production. */
+  | `release for ${string}`
   /** A release of this folder. */
   | `folder ${string}`
   /** A release that has or keeps a folder inside this one. */
@@ -94,6 +96,7 @@ function* topicsOf(name: string, said: Readonly<Record<string, unknown>>): Itera
   const production = texts('tags').at(-1) ?? name;
   if (said['step'] === 'return' && production !== name) yield `return for ${production}`;
   if (said['step'] !== 'release') return;
+  yield `release for ${production}`;
   for (const tag of texts('tags', 'from')) if (tag !== name) yield `via ${tag}`;
   for (const folder of texts('folder', 'folders')) yield `folder ${folder}`;
   for (const path of texts('folder', 'folders', 'keeps'))

@@ -20,7 +20,7 @@ export function joinStates(
   history: History,
   parts: readonly StatePart[],
 ): Pick<StateAtMoment, 'view' | 'fold'> {
-  const sources = new PartSources(parts);
+  const sources = new PartSources(parts, replica.view);
   const fold = new JoinedFold(replica, history, sources);
   return { fold, view: new JoinedView(replica, history, fold, sources) };
 }
@@ -37,7 +37,10 @@ class PartSources {
   private readonly states: readonly StateAtMoment[];
   private readonly showing = new Map<NodeId, StateAtMoment | null>();
 
-  constructor(parts: readonly StatePart[]) {
+  constructor(
+    parts: readonly StatePart[],
+    private readonly present: View,
+  ) {
     this.byPath = new Map(parts.map(({ path, state }) => [path, state]));
     this.states = [...new Set(this.byPath.values())];
     for (const part of parts)
@@ -68,6 +71,9 @@ class PartSources {
         const path = state.view.pathOf(node);
         return path !== null && this.ofPath(path) === state;
       };
+      // Asking an old part would take a file of the builds back through all of them.
+      const path = this.present.pathOf(node);
+      if (path !== null && shows(this.ofRegion(path))) return this.ofRegion(path);
       return this.states.findLast(shows) ?? null;
     });
   }

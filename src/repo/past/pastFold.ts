@@ -29,6 +29,8 @@ const FORMER_CHILDREN_READ_MIN = 8;
 
 /** The history without the commits after a frontier. */
 export class PastHistory extends History {
+  private readonly endTimes = new WeakMap<Frontier, bigint>();
+
   constructor(
     tables: Tables,
     private readonly present: History,
@@ -53,6 +55,15 @@ export class PastHistory extends History {
     });
   }
 
+  /** No op within the frontier is later. */
+  get endTime(): bigint {
+    return this.endTimes.getOrInsertComputed(this.frontier, () =>
+      this.frontier
+        .keys()
+        .reduce((end, log) => (this.lastTime(log) > end ? this.lastTime(log) : end), 0n),
+    );
+  }
+
   /** The last time used by the log's newest commit within the frontier; -1 if there is none. */
   lastTime(log: LogId): bigint {
     const newest = this.record({ log, seq: this.frontier.get(log) ?? -1 });
@@ -74,7 +85,7 @@ export class OverlayFold extends Fold {
   }
 
   renew(nodes: Iterable<NodeId>): void {
-    this.update(nodes, (node) => this.refoldFromCheckpoint(node));
+    this.update(nodes, (node) => this.refoldFromCheckpoint(node, this.past));
   }
 
   /** `change` may read other worknodes, for which `PastFold` calls this method again. */
@@ -131,8 +142,11 @@ export class PastFold extends OverlayFold {
   override node(id: NodeId): NodeRecord {
     if (this.foldedAtStart === null) return this.withEarlierStrongState(id);
     if (!this.rewound.has(id)) this.rewind(id, this.foldedAtStart.has(id));
-    if (this.depth === 0 && id !== this.replica.root && dependsOnChildren(super.node(id)))
-      this.rewindChildren(id);
+    const node = super.node(id);
+    if (this.depth > 0 || id === this.replica.root || !dependsOnChildren(node)) return node;
+    // A folder that was made later shows nothing, so its children needn't be put in place.
+    if (node.placed === null) return copyNodeWith(node, { kids: 0, shown: false });
+    this.rewindChildren(id);
     return super.node(id);
   }
 

@@ -108,7 +108,7 @@ class AdvancingFold extends PastFold {
       const own = ops.get(id) ?? [];
       // An entry of the strong log, or an op that names a void one, changes what earlier ops mean.
       const hasVoid = this.node(id).document?.whiteout === true || own.some((op) => !op.live);
-      if (decided.has(id) || hasVoid) this.refoldFromCheckpoint(id);
+      if (decided.has(id) || hasVoid) this.refoldFromCheckpoint(id, this.past);
       else for (const op of own) this.applyOp(id, op);
     });
     this.stored = undefined;
