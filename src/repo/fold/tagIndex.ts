@@ -60,7 +60,7 @@ export function tagRow(tables: Tables, name: string): TagRow {
 }
 
 /** Unchecked JSON. Null for the message of a move by hand. */
-export function recordInMessage(message: string | undefined): unknown {
+export function jsonInMessage(message: string | undefined): unknown {
   const line = message?.split('\n').at(-1);
   return line?.startsWith(RECORD_MARK) === true ? parseJson(line.slice(RECORD_MARK.length)) : null;
 }
@@ -78,7 +78,7 @@ export function indexTagOp(
   const [name, , , proposal] = Array.isArray(arg) ? (arg as readonly unknown[]) : [];
   if (typeof name !== 'string') return [];
   if (!isTagName(name)) return [indexIdOfTag(node, name)];
-  const said = recordInMessage(groups.flatMap((group) => group?.msg ?? [])[0]);
+  const said = jsonInMessage(groups.flatMap((group) => group?.msg ?? [])[0]);
   const { hasRecords, tips } = tagRow(history.tables, name);
   history.tables.write(key.tag(name), TAG_ROW, {
     hasRecords: hasRecords || said != null,

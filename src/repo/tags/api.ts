@@ -35,7 +35,7 @@ export {
   type TagMove,
   type TagPlace,
 } from './moves.js';
-export { RECORD_MARK, recordInMessage, type MoveTopic } from '../fold/tagIndex.js';
+export { RECORD_MARK, jsonInMessage, type MoveTopic } from '../fold/tagIndex.js';
 export { forgottenServers, type ForgottenServer } from './forgottenServers.js';
 export { keepingOrders } from './keptFiles.js';
 export { hasParts, partKeysOf, withPathsOf } from './parts.js';
