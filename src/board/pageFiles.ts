@@ -38,9 +38,9 @@ export function loadStaticAsset(name: string): StaticAsset | null {
   return asset;
 }
 
-/** Each file is compressed only once, so the highest level costs little. */
+/** Each file is compressed only once, so the highest level costs little. Shorter blocks fit scripts better. */
 export function compressAsset(bytes: Buffer): Buffer {
-  return gzipSync(bytes, { level: 9 });
+  return gzipSync(bytes, { level: 9, memLevel: 7 });
 }
 
 /** Phones fetch these without the session cookie. They are the same for every workspace. */
