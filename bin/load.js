@@ -43,6 +43,12 @@ const FLAGS = [
 /** The last major version that we have measured. V8 prints an error for a flag that it no longer has. */
 const LAST_V8 = 14;
 const STAYING_MS = 500;
+/**
+ * Node cuts small buffers out of shared blocks of 64 KiB, and each buffer keeps its whole block. A command
+ * fills its caches at once, from few blocks. An endless one adds an entry now and then, each from another
+ * block, so that a thousand hashes would take 64 MiB.
+ */
+const ENDLESS_POOL_BYTES = 2 * 1024;
 const UNTUNED = { merging: false, working: false, endless: false, staying: false };
 let tuning = UNTUNED;
 
@@ -66,7 +72,10 @@ function tuneWhenNeeded() {
     pages.resize(0);
   }, STAYING_MS).unref();
   process.once('wn:long-work', () => tune({ working: true }));
-  process.once('wn:endless', () => tune({ endless: true }));
+  process.once('wn:endless', () => {
+    tune({ endless: true });
+    Buffer.poolSize = ENDLESS_POOL_BYTES;
+  });
   process.on('wn:merging', (merging) => tune({ merging }));
   // V8 sets the growth factor back to 2 when it makes the heap of a thread.
   process.on('worker', (thread) =>

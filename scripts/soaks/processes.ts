@@ -2,6 +2,7 @@
 import { runHundred, runTen } from '../../test/system/soak/anchor.js';
 import { runAnchorKills } from '../../test/system/soak/anchorkill.js';
 import { runBadLink } from '../../test/system/soak/badLink.js';
+import { runCeiling } from '../../test/system/soak/ceiling.js';
 import { runClaims } from '../../test/system/soak/claims.js';
 import { runCtrlC } from '../../test/system/soak/ctrlC.js';
 import { runDatabases } from '../../test/system/soak/databases.js';
@@ -68,6 +69,7 @@ function groupSoaks(size: Size): Record<string, Soak> {
   const ticketJobs = { jobs: 20, draws: size(1_000, 120) };
   const counter = { copies: 10, draws: size(20, 4) };
   const turns = size(70, 20);
+  const commits = size(20_000, 3_000);
   const seconds = size(60, 30);
   return {
     claims: {
@@ -103,6 +105,11 @@ function groupSoaks(size: Size): Record<string, Soak> {
       what: 'rounds of ten nodes around an anchor, and then a hundred',
       n: 1,
       run: async () => `${await runTen(size(60, 10))}\n${await runHundred(size(600, 20))}`,
+    },
+    ceiling: {
+      what: `rounds of ${commits} commits that an anchor, a worker and wn up follow, without growing`,
+      n: 1,
+      run: () => runCeiling(commits),
     },
     anchorkill: {
       what: 'histories around an anchor that is killed, or whose client is, amid a sync',

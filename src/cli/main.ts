@@ -42,10 +42,7 @@ export async function main(
     if (mayHaveRun)
       throw warmProcessDiedError(argv).printedFor({ directory: typedDirectory(argv) });
     const prepared = await find(argv, context);
-    const endless = isEndless(prepared.class, argv);
-    context.progress.stopsSynchronousWork = !endless;
-    // `bin/load.js` then lets V8 keep less garbage.
-    if (endless) (process as NodeJS.EventEmitter).emit('wn:endless');
+    if (isEndless(prepared.class, argv)) context.progress.becomeEndless();
     context.progress.makesCopy = prepared.id === 'clone' || prepared.id === 'join';
     if (prepared.id === 'claim' || prepared.id === 'deploy') signals.listenAsClaim();
     return prepared;

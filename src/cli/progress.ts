@@ -52,6 +52,12 @@ export class CommandProgress implements ProgressPort {
     private readonly interruption: ProcessInterruption,
   ) {}
 
+  /** `bin/load.js` then tunes V8 and Node's buffers. */
+  becomeEndless(): void {
+    this.stopsSynchronousWork = false;
+    (process as NodeJS.EventEmitter).emit('wn:endless');
+  }
+
   show(label: string, done: number, total?: number): void {
     if (this.terminal !== null) this.#draw(() => `${label} ${progressText(done, total)}`);
   }

@@ -10,6 +10,8 @@ export interface ProgressPort {
   showBytes?(label: string, bytes: number): void;
   /** Counts bytes of chunks that were stored, sent or received. Many of them make the work long. */
   countChunkBytes?(bytes: number): void;
+  /** Says that the process runs until it is stopped, so that it keeps less memory. */
+  becomeEndless?(): void;
   /**
    * Shows the numbers and lets the event loop turn. Throws `interrupted` after Ctrl-C, so call it
    * only where a crash would lose nothing.

@@ -275,6 +275,12 @@ export class Replica extends ReplicaState {
     if (wasDamaged) this.ports.onRepair?.(INDEX_REBUILT);
   }
 
+  /** Drops cached commits, and the ops and chunks that weren't used since the last call. True if some remain. */
+  dropUnusedContent(): boolean {
+    this.history.dropCachedCommits();
+    return [this.fold.groups.dropUnused(), this.blobs.dropUnused()].includes(true);
+  }
+
   private readGeneration(): string {
     this.tables.renew();
     return toHex(this.tables.get(key.meta('generation')) ?? new Uint8Array());

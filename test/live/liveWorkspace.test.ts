@@ -9,18 +9,13 @@ import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { WnError } from '../../src/core/errors.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfOne } from '../commands/machine.js';
-import { settle, SimClock } from '../sim/clock.js';
+import { SimClock, untilDiskIsIdle } from '../sim/clock.js';
 import { HOLDS } from '../../src/tree/paths/holds.js';
 
 interface FakeWatch {
   folders: readonly string[];
   isClosed: boolean;
   readonly notify: (path?: string) => void;
-}
-
-async function untilDiskIsIdle(): Promise<void> {
-  do await settle();
-  while (process.getActiveResourcesInfo().some((name) => /^(FSReq|CloseReq)/.test(name)));
 }
 
 describe('a live workspace', () => {

@@ -10,6 +10,12 @@ export function settle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
+/** Like `settle`, and waits for reads and writes that are still in Node's thread pool. */
+export async function untilDiskIsIdle(): Promise<void> {
+  do await settle();
+  while (process.getActiveResourcesInfo().some((name) => /^(FSReq|CloseReq)/.test(name)));
+}
+
 /** A run with more timers is considered an endless loop. */
 const TIMERS_MAX = 1_000_000;
 

@@ -21,6 +21,7 @@ import { deliveryFingerprint } from '../delivery/ownReport.js';
 import { printFailure, type Arrivals } from '../workspace/arrivals.js';
 import { withInterruptSignal, withoutQuestions, type Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
+import { expireCaches } from './cacheExpiry.js';
 import { compressWhenIdle } from './idleCompression.js';
 import { FileUpdater, type UpdateFiles } from '../workspace/fileUpdater.js';
 import type { Repository } from '../workspace/repository.js';
@@ -85,6 +86,7 @@ export class LiveWorkspace {
   private readonly configListeners = new Listeners();
   private readonly poller: BackgroundTask;
   private readonly stopCompressing: () => Promise<void>;
+  private readonly stopExpiry: () => Promise<void>;
   private indexWatch: FolderWatch | null = null;
   private getsNotifications = false;
   private subscribers = 0;
@@ -105,6 +107,7 @@ export class LiveWorkspace {
     this.problems = new LiveProblems(clock);
     this.noteUpload = uploadRecorder(repository.replica.ports.storage, (error) => this.fail(error));
     this.stopCompressing = compressWhenIdle(this.shared, (error) => this.fail(error));
+    this.stopExpiry = expireCaches(this.shared, (error) => this.fail(error));
     const fetchingBases = this.addTask(() => this.fetchBases());
     const update: UpdateFiles = async () => {
       const before = newestOwnSeq(repository.replica);
@@ -251,7 +254,8 @@ export class LiveWorkspace {
   /** Stops the background work and writes pending files. Leaves the repository open. */
   async close(): Promise<void> {
     this.closing.abort();
-    await Promise.all([this.stopCompressing(), ...[...this.tasks].map((task) => task.stop())]);
+    const stopping = [...this.tasks].map((task) => task.stop());
+    await Promise.all([this.stopCompressing(), this.stopExpiry(), ...stopping]);
     this.unwatchIndex();
     this.arrivals.close();
     await this.files.close();

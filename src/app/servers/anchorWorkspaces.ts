@@ -5,6 +5,7 @@ import { checkRepositoryFormat } from '../../repo/config/api.js';
 import { hasUnfinishedPurges } from '../../repo/upkeep/api.js';
 import { entriesReached, giveUpSeatIfRolledBack } from '../../repo/strong/api.js';
 import { SharedReplica } from '../../sync/shared.js';
+import { expireCaches } from '../live/cacheExpiry.js';
 import { compressWhenIdle } from '../live/idleCompression.js';
 import { keepAllContents } from '../remotes/oldVersions.js';
 import type { Context } from '../workspace/context.js';
@@ -50,7 +51,13 @@ export class HostedWorkspacePool {
       shared.replica.knownDamage.listen(look);
       if (shared.replica.knownDamage.isAny) onDamage(shared.replica.ws);
       const stopCompressing = compressWhenIdle(shared, onError);
-      return { shared, close: () => (stop(), stopCompressing().then(() => opened.close())) };
+      const stopExpiry = expireCaches(shared, onError);
+      const close = async (): Promise<void> => {
+        stop();
+        await Promise.all([stopCompressing(), stopExpiry()]);
+        await opened.close();
+      };
+      return { shared, close };
     };
     this.pool = new WorkspacePool({ open, idleMax: IDLE_OPEN_MAX, onError });
   }

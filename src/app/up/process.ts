@@ -86,6 +86,7 @@ export async function runUpProcess(context: Context, options: UpProcessOptions):
 
 /** Ends with an error after an upgrade, so that the system starts the new program. */
 export async function runUpService(context: Context): Promise<void> {
+  context.progress?.becomeEndless?.();
   const ending = new AbortController();
   context.interruption.signal.addEventListener('abort', () => ending.abort());
   const inner = withInterruptSignal(context, ending.signal);

@@ -100,6 +100,11 @@ export class OpGroupCache {
     if (this.purges?.isEmpty !== false) this.cached.set(id, groups);
   }
 
+  /** See `RecentCache.dropUnused`. */
+  dropUnused(): boolean {
+    return [this.cached.dropUnused(), this.encoded.dropUnused()].includes(true);
+  }
+
   forget(): void {
     this.cached.clear();
     this.encoded.clear();

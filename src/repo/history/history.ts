@@ -324,6 +324,10 @@ export class History {
     return commit;
   }
 
+  dropCachedCommits(): void {
+    this.cached.clear();
+  }
+
   /**
    * The workspace's first commit, perhaps without its signature. Null if it isn't here yet. The index
    * has a copy, because a replica needs this commit to find the peers that can heal its logs.

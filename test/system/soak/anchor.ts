@@ -79,7 +79,7 @@ export async function runTen(seconds: number, nodes = 10, perSecond = 1): Promis
 }
 
 /** A client of the hundred: the real client code, within this process. */
-interface Client {
+export interface Client {
   readonly repository: Repository;
   readonly shared: SharedReplica;
   readonly context: MemoryContext;
@@ -160,7 +160,7 @@ export async function commitFile({ repository, shared }: Client, number: number)
   shared.announce();
 }
 
-async function client(folder: string, ticket: string, at: number): Promise<Client> {
+export async function client(folder: string, ticket: string, at: number): Promise<Client> {
   const root = join(folder, `c${at}`);
   const context = memoryContext({
     cwd: folder,
