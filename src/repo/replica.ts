@@ -275,10 +275,10 @@ export class Replica extends ReplicaState {
     if (wasDamaged) this.ports.onRepair?.(INDEX_REBUILT);
   }
 
-  /** Drops cached commits, and the ops and chunks that weren't used since the last call. True if some remain. */
-  dropUnusedContent(): boolean {
-    this.history.dropCachedCommits();
-    return [this.fold.groups.dropUnused(), this.blobs.dropUnused()].includes(true);
+  /** Drops what the large caches have, unless it was used since the last call. True if entries remain. */
+  trimCaches(): boolean {
+    const owners = [this.history, this.fold.groups, this.blobs];
+    return owners.map((owner) => owner.dropUnused()).includes(true);
   }
 
   private readGeneration(): string {

@@ -78,6 +78,22 @@ for (const place of ['a live workspace', 'an anchor']) {
       assert.deepEqual(fold.groups.of(commit), groups);
     });
 
+    it('drop the places and pasts of commits', async () => {
+      const { history, ws } = shared.replica;
+      const at = history.find(ws)!;
+      const frontier = history.causality.frontierOf(at);
+      assert.equal(history.find(ws), at);
+      // True if the cache had a past that was used since the last call.
+      assert.equal(history.causality.dropUnused(), true);
+      history.causality.frontierOf(at);
+      shared.announce();
+      await clock.advance(11_000);
+      assert.equal(history.causality.dropUnused(), false);
+      assert.deepEqual(history.causality.frontierOf(at), frontier);
+      assert.notEqual(history.find(ws), at);
+      assert.deepEqual(history.find(ws), at);
+    });
+
     it('drop the encoded ops that the history of a file has read', async () => {
       const { history, fold, ws } = shared.replica;
       const at = history.find(ws)!;
@@ -95,9 +111,9 @@ for (const place of ['a live workspace', 'an anchor']) {
 
     it('wake no idle process once they are empty', async () => {
       const { replica } = shared;
-      const drop = replica.dropUnusedContent.bind(replica);
+      const drop = replica.trimCaches.bind(replica);
       let calls = 0;
-      replica.dropUnusedContent = () => (calls++, drop());
+      replica.trimCaches = () => (calls++, drop());
       replica.blobs.rememberBase({ hash: UNUSED, bytes: new Uint8Array(9) });
       shared.announce();
       await clock.advance(60_000);

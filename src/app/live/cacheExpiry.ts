@@ -1,6 +1,6 @@
 /**
- * A replica's caches of content are sized for a large transfer or merge. In a process that stays, small
- * changes would fill them over weeks, with versions that nobody reads again.
+ * A replica's caches are sized for a large transfer or merge. In a process that stays, small
+ * changes would fill them over weeks, with entries that nobody reads again.
  */
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import type { SharedReplica } from '../../sync/shared.js';
@@ -15,7 +15,7 @@ export function expireCaches(
 ): () => Promise<void> {
   const { replica } = shared;
   const expire = async (): Promise<number | void> =>
-    replica.dropUnusedContent() ? EXPIRY_MS : undefined;
+    replica.trimCaches() ? EXPIRY_MS : undefined;
   const task = new BackgroundTask(replica.ports.clock, expire, onBug);
   const schedule = (): void => task.schedule(EXPIRY_MS);
   const stopListening = [shared.listenPromptly(schedule), shared.listenToChunkWrites(schedule)];

@@ -35,6 +35,11 @@ export class Causality {
     this.teamFormat = null;
   }
 
+  /** See `RecentCache.dropUnused`. */
+  dropUnused(): boolean {
+    return this.pasts.dropUnused();
+  }
+
   save(): void {
     this.tips.save();
   }

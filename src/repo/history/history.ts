@@ -324,8 +324,10 @@ export class History {
     return commit;
   }
 
-  dropCachedCommits(): void {
+  /** See `RecentCache.dropUnused`. Drops all cached commits, which are few. */
+  dropUnused(): boolean {
     this.cached.clear();
+    return [this.found.dropUnused(), this.causality.dropUnused()].includes(true);
   }
 
   /**

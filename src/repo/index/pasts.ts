@@ -47,6 +47,11 @@ export class PastIndex {
     this.lastId = null;
   }
 
+  /** See `RecentCache.dropUnused`. */
+  dropUnused(): boolean {
+    return [this.pasts.dropUnused(), this.nodes.dropUnused()].includes(true);
+  }
+
   /** Only for folded commits. */
   of(at: CommitRefByLogNumber): CommitPast {
     let past = this.pasts.get(cacheKey(at));
