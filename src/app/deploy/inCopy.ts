@@ -124,10 +124,10 @@ export class DeployInCopy implements DeployRoute {
     await this.commit(planFolderReturn(this.planner(), folder, own?.files ?? new Map()), print);
   }
 
-  async move({ tag: name, state, message }: PlannedMove): Promise<void> {
+  async move({ tag: name, state, message }: PlannedMove): Promise<string> {
     const request = { name, state, message, force: true, strong: true, expected: undefined };
     const claim = { token: this.turn.token, timeout: this.options.timeoutMs };
-    await moveTag(this.context, this.repository, { ...request, ...claim });
+    return (await moveTag(this.context, this.repository, { ...request, ...claim })).commit;
   }
 
   waitForServers(wait: ServerWait): Promise<WaitResult> {

@@ -23,6 +23,7 @@ import {
 import type { DeployTurn } from './turn.js';
 import { planUndo } from './undo.js';
 import type { UserText } from '../../core/phrase.js';
+import { commitOfMove } from '../delivery/rollout.js';
 
 export interface DeployOptions extends DeployRun {
   /** For each tag. 0 waits for no server. */
@@ -74,8 +75,8 @@ export interface DeployRoute {
   /** Null if production has no earlier release. */
   planReturn(order: ReturnOrder): Promise<ReturnPlan | null>;
   returnFolder(folder: FolderReturn, own: Build | null, print: NotePrinter): Promise<void>;
-  /** Makes a strong move. Throws `conflict` if the tag has moved since the last survey. */
-  move(move: PlannedMove): Promise<void>;
+  /** Makes a strong move, and returns its commit. Throws `conflict` if the tag has moved since the last survey. */
+  move(move: PlannedMove): Promise<string>;
   /** Also sends the move. */
   waitForServers(wait: ServerWait): Promise<WaitResult>;
 }
@@ -83,8 +84,8 @@ export interface DeployRoute {
 /** Where a tag stands. */
 export interface TagFacts {
   readonly name: string;
-  /** The time of its newest move. Null if it has none. */
-  readonly movedAt: string | null;
+  /** The commit of its newest move, as printed. Null if it has none. */
+  readonly commit: string | null;
   /** The entry that last decided the tag, or 0. */
   readonly decidedAt: number;
   readonly state: string | null;
@@ -104,7 +105,7 @@ export function surveyTags(planner: Planner, known: readonly string[]): readonly
     const record = releases.recordOf(move);
     return {
       name,
-      movedAt: move === undefined ? null : String(move.hlc),
+      commit: move === undefined ? null : showId(commitOfMove(replica, move)),
       decidedAt: lastDecision(replica, name),
       state: move?.state ? showId(move.state.id) : null,
       build: record?.build ?? null,

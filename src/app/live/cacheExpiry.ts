@@ -14,8 +14,7 @@ export function expireCaches(
   onBug: (error: unknown) => void,
 ): () => Promise<void> {
   const { replica } = shared;
-  const expire = async (): Promise<number | void> =>
-    replica.trimCaches() ? EXPIRY_MS : undefined;
+  const expire = async (): Promise<number | void> => (replica.trimCaches() ? EXPIRY_MS : undefined);
   const task = new BackgroundTask(replica.ports.clock, expire, onBug);
   const schedule = (): void => task.schedule(EXPIRY_MS);
   const stopListening = [shared.listenPromptly(schedule), shared.listenToChunkWrites(schedule)];

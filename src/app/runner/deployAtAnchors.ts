@@ -1,7 +1,7 @@
 /** Deploys without a copy. An anchor plans each write, and the job checks it and signs. */
 import { hasReason, WnError } from '../../core/errors.js';
 import { CBOR_BYTES_MAX } from '../../core/limits.js';
-import type { CommitId } from '../../core/model/ids.js';
+import { type CommitId, showId } from '../../core/model/ids.js';
 import { markedSalt } from '../../core/model/saltMarks.js';
 import type { Value } from '../../crdt/value.js';
 import { Draft } from '../../repo/draft.js';
@@ -206,11 +206,17 @@ export class DeployAtAnchors implements DeployRoute {
     await print(notes);
   }
 
-  async move(move: PlannedMove): Promise<void> {
+  async move(move: PlannedMove): Promise<string> {
     const { tag } = move;
     const after = this.provenAt.get(tag) ?? this.surveyedAt.get(tag) ?? 0;
-    await this.access.moveUnderClaim(move, after, this.turn.token, this.options.timeoutMs);
+    const commit = await this.access.moveUnderClaim(
+      move,
+      after,
+      this.turn.token,
+      this.options.timeoutMs,
+    );
     this.provenAt.delete(tag);
+    return showId(commit);
   }
 
   waitForServers(wait: ServerWait): Promise<WaitResult> {

@@ -124,7 +124,7 @@ export const DEPLOY_CALLS = {
     list(
       'tags',
       record('tag', {
-        ...{ name: TAG, movedAt: nullable(text('time')), decidedAt: uint('index') },
+        ...{ name: TAG, commit: nullable(text('commit')), decidedAt: uint('index') },
         ...{ state: nullable(text('state')), build: nullable(NAME), run: nullable(text('run')) },
         ...{ isUnfinished: flag, movedText: text('text') },
       }),

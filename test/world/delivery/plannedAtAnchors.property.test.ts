@@ -3,14 +3,21 @@ import assert from 'node:assert/strict';
 import { UNKNOWN_CALL_TEXT } from '../../../src/app/runnerHost/calls.js';
 import { WnError } from '../../../src/core/errors.js';
 import { Seeded } from '../../sim/random.js';
-import { rounds, SEED } from '../../support/seed.js';
+import { ALL_ROUNDS, rounds, SEED } from '../../support/seed.js';
 import { filesOn } from '../folders/devices.js';
 import { inWorld } from '../load.js';
 import type { SimCommand, SimWorld } from '../world.js';
 import { BOTH, filesOfBuild, hasMadeCopy, saidBy, startJobs, TAGS } from './jobsAtAnchors.js';
 
 const FOLDERS = ['site', 'site/blog', 'www/docs'];
-const KINDS = ['both', 'both', 'canary', 'canary', 'promotion', 'failure', 'undo', 'undo', 'late'];
+/** In each group, a later job needs the earlier ones. */
+const GROUPS = [
+  ['canary', 'other', 'promotion'],
+  ['both', 'other', 'undo of an earlier build'],
+  ['both', 'undo'],
+  ['failure'],
+  ['late'],
+];
 
 /** Returns all that users can see of each job. Anchors that know no plans make the job take a copy. */
 async function playJobs(world: SimWorld, random: Seeded, inCopy: boolean, planned: Set<string>) {
@@ -19,33 +26,36 @@ async function playJobs(world: SimWorld, random: Seeded, inCopy: boolean, planne
   const unknown = new WnError('invalid', UNKNOWN_CALL_TEXT);
   if (inCopy) wire.change = (call, answer) => (call === 'planTurn' ? unknown : answer);
   const seen: unknown[] = [];
-  const built: { name: string; folder: string; kind: string }[] = [];
-  for (let build = 1; build <= 16; build++) {
+  const built: { name: string; folder: string }[] = [];
+  const kinds = [...FOLDERS.map(() => 'other'), ...random.shuffle(GROUPS).flat()];
+  for (const [at, kind] of kinds.entries()) {
+    const build = at + 1;
     if (random.int(0, 2) === 0) {
       desk.write(random.pick(['conf/auth.conf', `notes/${build}.md`]), `trial ${build}\n`);
       await desk.ok('sync', '-m', 'trial');
     }
-    const kind = build <= FOLDERS.length ? 'both' : random.pick(KINDS);
-    const folder = FOLDERS[build - 1] ?? random.pick(FOLDERS);
+    const others = FOLDERS.filter((each) => kind !== 'other' || each !== built.at(-1)?.folder);
+    const folder = FOLDERS[at] ?? random.pick(others);
     const name = `${kind === 'late' ? 0 : build}`;
-    const assets = random.bool() ? ['--keep-assets', 'js'] : [];
+    const assets = random.int(0, 2) === 0 ? ['--keep-assets', 'js'] : [];
     const release = ['dist', '--to', folder, '--build', name, ...assets];
-    const waiting = built.findLast((each) => each.kind === 'canary') ?? built[0];
     const words = {
       canary: [...release, '--tag', 'canary'],
-      promotion: ['--build', waiting?.name ?? ''],
+      promotion: ['--build', built.at(-2)?.name ?? ''],
       failure: [...release, ...BOTH, '--test', random.pick(['false', 'test $WN_TAG = canary'])],
-      undo: ['--undo', built.at(-random.int(1, 2))?.name ?? '', ...BOTH],
+      undo: ['--undo', built.at(-1)?.name ?? '', ...BOTH],
+      'undo of an earlier build': ['--undo', built.at(-2)?.name ?? '', ...BOTH],
     }[kind] ?? [...release, ...BOTH];
     const job = await jobs.run(filesOfBuild(build), ...words);
     const { exit, result } = job.answer!;
-    if (exit === 0 && words[0] === 'dist') built.push({ name, folder, kind });
+    if (exit === 0 && words[0] === 'dist') built.push({ name, folder });
     assert(!inCopy || hasMadeCopy(job));
     if (!hasMadeCopy(job)) {
       planned.add(`${kind} ${exit}`);
       for (const text of ['which keeps its later', 'canary keeps', 'not released'])
         if (job.output.includes(text)) planned.add(text);
-      if (assets.length > 0 && kind === 'both' && build > FOLDERS.length) planned.add('assets');
+      if (assets.length > 0 && exit === 0 && words[0] === 'dist' && build > FOLDERS.length)
+        planned.add('assets');
     }
     await desk.ok('sync');
     const tags = result?.tags.map(({ servers: _, ...tag }) => tag);
@@ -61,7 +71,7 @@ describe('three anchors plan the same releases as a copy', function () {
   this.timeout(600_000);
   const planned = new Set<string>();
 
-  for (let seed = SEED; seed < SEED + rounds(24, 3); seed++) {
+  for (let seed = SEED; seed < SEED + rounds(24, 2); seed++) {
     it(`with seed ${seed}`, async () => {
       const play = (inCopy: boolean) =>
         inWorld((world) => playJobs(world, new Seeded(seed), inCopy, planned), { seed });
@@ -81,6 +91,13 @@ describe('three anchors plan the same releases as a copy', function () {
 
 type Jobs = Awaited<ReturnType<typeof startJobs>>;
 
+/** A job makes about 60 calls. A quick run takes the first and the last one of each kind. */
+function stepsAmong(calls: readonly string[]): readonly number[] {
+  const isEdge = (call: string, at: number) =>
+    at === calls.indexOf(call) || at === calls.lastIndexOf(call);
+  return calls.flatMap((call, at) => (ALL_ROUNDS || isEdge(call, at) ? at + 1 : []));
+}
+
 /** Runs a job for each of its calls, and lets `strike` happen soon after that call is sent. */
 async function atEachCall(
   world: SimWorld,
@@ -90,7 +107,12 @@ async function atEachCall(
   judge: (job: SimCommand) => Promise<void>,
 ): Promise<void> {
   const random = new Seeded(SEED);
-  for (let step = 1; ; step++) {
+  const first = await start();
+  jobs.wire.calls = [];
+  await first.wait();
+  await judge(first);
+  assert(jobs.wire.calls.length > 10 && !hasMadeCopy(first));
+  for (const step of stepsAmong(jobs.wire.calls)) {
     const job = await start();
     let [calls, victim, about] = [0, '', ''];
     jobs.wire.onCall = (call, anchor) => {
@@ -98,7 +120,8 @@ async function atEachCall(
     };
     await world.until(() => victim !== '' || !job.isRunning);
     jobs.wire.onCall = null;
-    if (victim === '') return assert(step > 10 && !hasMadeCopy(job));
+    // A job may need a call less than the first one.
+    victim ||= 'a1';
     const { process } = jobs.anchors.get(victim)!.command;
     const [events, sinceMs] = [
       process.events + random.pick([0, 2, 8, 30]),
@@ -151,7 +174,7 @@ describe('a release that anchors plan', function () {
             [job.answer!.exit, hasMadeCopy(job)],
             [kind === 'failure' ? 3 : 0, false],
           );
-          jobs.anchors.set(dead, await world.machine(dead).serveAnchor());
+          if (dead !== '') jobs.anchors.set(dead, await world.machine(dead).serveAnchor());
           const kept = kind === 'release' ? { [`js/${build - 1}.js`]: `run(${build - 1});\n` } : {};
           await assertBuild(jobs, kind === 'failure' || kind === 'undo' ? 1 : build, kept);
         });
