@@ -15,6 +15,7 @@ import { DelayProxy } from './delayProxy.js';
 import { earlierProgram, whyNoEarlierProgram } from './earlierProgram.js';
 import { COLD, median, medianSample, row, run, type Row, type Sample } from './measure.js';
 import { measureSection, needing } from './results.js';
+import { setTimeout } from 'node:timers/promises';
 
 const WN = join(import.meta.dirname, '../bin/wn.js');
 const DEPLOY =
@@ -25,6 +26,10 @@ const RUNS = 5;
 
 /** Each figure of a history is the median of so many jobs. */
 const ROUNDS = 3;
+/** A real anchor has dropped its caches before the next job comes. */
+const PAUSE_MS = 11_000;
+const BATCH = 100;
+const FLAGS = '--ticket env:WN_TICKET --wait 0 --timeout 120s';
 const EARLY_RELEASE = 4;
 
 interface JobCost extends Sample {
@@ -174,18 +179,31 @@ type RoundCosts = Record<(typeof KINDS)[number], JobCost[]>;
 async function historyRows(folder: string, releases: number, pages: number): Promise<Row[]> {
   const site = new Site(folder, WN);
   let last = 0;
-  const job = (words: string): Promise<JobCost> =>
-    site.job(`wn deploy ${words} --ticket env:WN_TICKET --wait 0 --timeout 120s`, last, (dist) =>
+  const job = async (words: string): Promise<JobCost> => {
+    await setTimeout(PAUSE_MS);
+    return site.job(`wn deploy ${words} ${FLAGS}`, last, (dist) =>
       writeSmallPages(dist, last, pages),
     );
+  };
   const both = TAGS.map((tag) => `--tag ${tag}`).join(' ');
   const release = (tags: string): Promise<JobCost> => {
     last += 1;
     return job(`dist --to site --build "$BUILD" ${tags}`);
   };
+  /** Spares the start of a process for the releases that aren't measured. */
+  const releaseInOneProcess = async (count: number): Promise<void> => {
+    const builds = Array.from({ length: count }, () => ++last);
+    const lineOf = (build: number): string =>
+      `deploy dist/${build} --to site --build ${build} ${both} ${FLAGS}\n`;
+    await site.job('wn batch < dist/lines', last, (dist) => {
+      mkdirSync(dist);
+      for (const build of builds) writeSmallPages(join(dist, `${build}`), build, pages);
+      writeFileSync(join(dist, 'lines'), builds.map(lineOf).join(''));
+    });
+  };
   const measureAt = async (number: number): Promise<RoundCosts> => {
     const costs: RoundCosts = { release: [], promotion: [], undo: [] };
-    for (let left = number - 1 - last; left > 0; left--) await release(both);
+    while (last < number - 1) await releaseInOneProcess(Math.min(BATCH, number - 1 - last));
     for (let round = 0; round < ROUNDS; round++) costs.release.push(await release(both));
     for (let round = 0; round < ROUNDS; round++) {
       await release('--tag canary');
