@@ -314,6 +314,9 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
   );
   const reasons = new Map(disputed.map((each) => [each.path, each]));
   const isFull = lacking.size > 0 && chunkPlanOf(repository.replica) !== null;
+  let lacksTagged: boolean | undefined;
+  const awaitsContents = (): boolean =>
+    (lacksTagged ??= repository.work.followed.missingBlobs().length > 0);
   const unwritten = (path: string): CopyFinding => {
     const reason = reasons.get(path);
     if (reason !== undefined)
@@ -323,6 +326,11 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
       const repair = isFull
         ? say`this disk is too full; free some space, then run: ${wn('sync')}`
         : say`run ${wn('sync')} with a copy that has it`;
+      return finding('missing_content', { subject: path, message, repair });
+    }
+    if (awaitsContents()) {
+      const message = say`${named(path)}: received changes wait, because some contents of the tag are not here yet`;
+      const repair = say`run ${wn('sync')} with a copy that has them`;
       return finding('missing_content', { subject: path, message, repair });
     }
     const message = say`${named(path)}: received changes are not in the file yet`;

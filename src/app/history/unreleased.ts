@@ -10,6 +10,8 @@ import { currentStateOf } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isTagPlace, movesOfTag, type TagState } from '../../repo/tags/api.js';
 import { openState } from '../../tree/text/taggedFiles.js';
+import { saltAfterMark } from '../../core/model/saltMarks.js';
+import type { CommitRef } from '../../repo/history/api.js';
 
 const PATHS_NAMED_MAX = 20;
 const FOLDERS_NAMED_MAX = 10;
@@ -46,6 +48,18 @@ export function sumUp(changes: readonly PathChange[]): FileDifferences | null {
   };
 }
 
+/** Like `sumUp`, for what a release lacks. Nobody has deleted the files that `--keep-assets` has only kept. */
+export function sumUpUnreleased(
+  { view, fold, history }: Replica,
+  changes: readonly PathChange[],
+): FileDifferences | null {
+  const isAfterTag = (ref: CommitRef): boolean =>
+    fold.groups.of(history.commit(ref)).some((it) => it && saltAfterMark(it.salt, 'afterTag'));
+  const isKept = ({ before, after }: PathChange): boolean =>
+    after === null && before !== null && view.record(before.node).deletes.some(isAfterTag);
+  return sumUp(changes.filter((change) => !isKept(change)));
+}
+
 /** Such as `changed auth.conf; deleted old.conf; new files: 2 in notes`. */
 export function differencesText({ changed, deleted, added }: FileDifferences): string {
   const counts = added.map(({ folder, files }) => `${files} in ${folder || 'the top folder'}`);
@@ -63,7 +77,9 @@ export function unreleasedAt(replica: Replica, name: string): FileDifferences | 
   const released = releasedState(replica, name);
   return (
     released &&
-    orNull(() => sumUp(changedPaths(openState(replica, released), currentStateOf(replica))))
+    orNull(() =>
+      sumUpUnreleased(replica, changedPaths(openState(replica, released), currentStateOf(replica))),
+    )
   );
 }
 

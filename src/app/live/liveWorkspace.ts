@@ -27,7 +27,7 @@ import { FileUpdater, type UpdateFiles } from '../workspace/fileUpdater.js';
 import type { Repository } from '../workspace/repository.js';
 import { currentReplicaPosition, type ReplicaPosition } from './changes.js';
 import { FollowSessions } from './followSessions.js';
-import { fetchMergeBases } from '../remotes/oldVersions.js';
+import { fetchMergeBases, fetchAwaitedBuild } from '../remotes/oldVersions.js';
 import { uploadRecorder } from '../remotes/openUploads.js';
 import { LiveProblems } from './problems.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
@@ -114,7 +114,8 @@ export class LiveWorkspace {
       const result = await updateFiles().finally(() => this.arrivals.announceDelivery());
       this.problems.set('files', '', null);
       this.files.retryIfInUse(result ?? null);
-      if (result?.unwritten.length) fetchingBases.schedule();
+      const isServer = repository.work.followed.name !== null;
+      if (result?.unwritten.length) fetchingBases.schedule(isServer ? BUILD_WAIT_MS : 0);
       // Writing files can make commits, as when two new notes have the same name.
       if (newestOwnSeq(repository.replica) !== before) this.shared.announce();
       return result;
@@ -278,7 +279,8 @@ export class LiveWorkspace {
   /** A session that follows a remote asks for no old versions, so a merge would wait for ever. */
   private async fetchBases(): Promise<number | undefined> {
     const context = withoutQuestions(withInterruptSignal(this.context, this.signal));
-    const end = await fetchMergeBases(context, this.repository, this.shared).catch(rethrowIfBug);
+    const fetch = this.repository.work.followed.name === null ? fetchMergeBases : fetchAwaitedBuild;
+    const end = await fetch(context, this.repository, this.shared).catch(rethrowIfBug);
     if (end === 'failed' || end instanceof WnError)
       return backOffMs(RETRY, ++this.failedFetches, null);
     this.failedFetches = 0;
@@ -323,6 +325,8 @@ export class LiveWorkspace {
 const GATHER_MS = 100;
 /** Without arrivals, damage behind a published link is repaired this often, and old folders go. */
 const INSPECT_MS = 60_000;
+/** A build's contents usually follow its commit at once. */
+const BUILD_WAIT_MS = 3_000;
 const RETRY: BackOff = { firstMs: 5_000, maxMs: 300_000 };
 
 /**

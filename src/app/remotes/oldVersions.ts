@@ -75,7 +75,7 @@ export async function fetchWholeTexts(
   return !wanted.some(isMissing);
 }
 
-/** A followed tag may name old versions, which this copy has left at its remotes. */
+/** A followed tag may name old versions, which this copy has left at its remotes. The caller writes the files. */
 export async function fetchTaggedBlobs(
   context: Context,
   repository: Repository,
@@ -84,7 +84,12 @@ export async function fetchTaggedBlobs(
   const { replica, work } = repository;
   if (work.followed.name === null || replica.config.oldVersionsUpToMs === undefined) return;
   const lacking = () => work.followed.missingBlobs();
-  await fetchBlobs(context, repository, await (shared?.read(lacking) ?? lacking()), shared);
+  const refs = await (shared?.read(lacking) ?? lacking());
+  await fetchChunks(
+    replica,
+    () => missingChunkHashes(replica.blobs, refs),
+    (remote) => pullChunks(context, repository, remote, { shared }),
+  );
 }
 
 /**
@@ -106,6 +111,38 @@ export async function fetchMergeBases(
     return onDisk.flatMap((node) => missingForMerge(replica, node)?.bases ?? []);
   });
   if (refs.length === 0) return 'none';
+  const failed = await fetchFromAnyRemote(context, repository, shared, refs);
+  return shared.read(() => {
+    const missing = refs.filter((ref) => !replica.view.holdsBlob(ref));
+    if (missing.length > 0 && (failed.length > 0 || chunkPlanOf(replica) !== null)) return 'failed';
+    for (const { hash } of missing) replica.wanted.atNoRemote.add(hash);
+    return 'done';
+  });
+}
+
+/**
+ * For a process that follows a tag at one anchor. That anchor may have no room for a build, which the
+ * other anchors have. The results are those of `fetchMergeBases`.
+ */
+export async function fetchAwaitedBuild(
+  context: Context,
+  repository: Repository,
+  shared: SharedReplica,
+): Promise<'none' | 'done' | 'failed'> {
+  const lacking = () => shared.read(() => repository.work.followed.missingBlobs());
+  const refs = await lacking();
+  if (refs.length === 0) return 'none';
+  await fetchFromAnyRemote(context, repository, shared, refs);
+  return (await lacking()).length === 0 ? 'done' : 'failed';
+}
+
+async function fetchFromAnyRemote(
+  context: Context,
+  repository: Repository,
+  shared: SharedReplica,
+  refs: readonly BlobRef[],
+): Promise<readonly RemoteFailure[]> {
+  const { replica } = repository;
   const settings = { shared, searchesAll: true, onlyChunks: true };
   const exchange = new ExchangeContext(context, repository, settings);
   // Unlike `pullChunks`, this waits for the chunks that another session of this process has asked for.
@@ -118,12 +155,7 @@ export async function fetchMergeBases(
     },
   );
   if (context.interruption.signal.aborted) throw interruptedError();
-  return shared.read(() => {
-    const missing = refs.filter((ref) => !replica.view.holdsBlob(ref));
-    if (missing.length > 0 && (failed.length > 0 || chunkPlanOf(replica) !== null)) return 'failed';
-    for (const { hash } of missing) replica.wanted.atNoRemote.add(hash);
-    return 'done';
-  });
+  return failed;
 }
 
 /** Fetches the old versions that the next update of the files needs. */

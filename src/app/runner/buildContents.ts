@@ -23,7 +23,8 @@ export class BuildContents {
   private readonly pathOfChunk = new Map<string, string>();
   /** Also has all lists of chunks. */
   private readonly kept = new Map<string, Uint8Array>();
-  private keptBytes = 0;
+  /** The size of all files that were cut so far. */
+  cutBytes = 0;
 
   constructor(private readonly build: Build) {}
 
@@ -35,7 +36,7 @@ export class BuildContents {
       if (file.bytes !== null && isStoredInline(path, file.bytes)) return file.bytes;
       const hashes = Array.from(chunksIn(file.pieces()), ({ hash, bytes }) => {
         this.pathOfChunk.set(hash, path);
-        if ((this.keptBytes += bytes.byteLength) <= KEPT_BYTES_MAX) this.kept.set(hash, bytes);
+        if ((this.cutBytes += bytes.byteLength) <= KEPT_BYTES_MAX) this.kept.set(hash, bytes);
         return hash;
       });
       const listed = listOfChunks(hashes);
@@ -50,6 +51,12 @@ export class BuildContents {
     if (hashes.every(isKnown)) return true;
     for (const [path, { type }] of this.build.files) if (type === 'file') this.bodyAt(path);
     return hashes.every(isKnown);
+  }
+
+  /** The chunks of those files, with their sizes as they would be sent. */
+  sizes(): RunnerQuestion<'checkRoom'> {
+    const sent = this.batchesOf([...this.pathOfChunk.keys()]).flatMap((batch) => batch);
+    return Array.from(sent, ({ hash, bytes }) => ({ hash, size: bytes.byteLength }));
   }
 
   *batchesOf(hashes: readonly string[]): Generator<readonly SentChunk[]> {

@@ -1,5 +1,5 @@
 /** Deploys without a copy. An anchor plans each write, and the job checks it and signs. */
-import { hasReason, WnError } from '../../core/errors.js';
+import { hasReason, WnError, hasCode, withHint, safeAndNext } from '../../core/errors.js';
 import { CBOR_BYTES_MAX } from '../../core/limits.js';
 import { type CommitId, showId } from '../../core/model/ids.js';
 import { markedSalt } from '../../core/model/saltMarks.js';
@@ -50,6 +50,7 @@ import type { Runner } from './identity.js';
 import { fillAsPlanned } from './plannedCommits.js';
 import { verifyEvidence } from './signedMoves.js';
 import { waitAtAnchors } from './waitAtAnchors.js';
+import { isRefusedForRoom } from '../../core/model/room.js';
 
 type RunOfJob = Omit<RunnerQuestion<'planTurn'>, 'token'>;
 
@@ -163,8 +164,10 @@ export class DeployAtAnchors implements DeployRoute {
       const { notes, keeps, next, commit } = await this.call('planRelease', question, read).catch(
         (error: unknown) => throwRefusal(error, listener.print),
       );
-      listener.checked(keeps);
       await listener.print(notes);
+      if (next.step === 'build' && contents!.cutBytes > next.roomBytes)
+        await this.call('checkRoom', contents!.sizes()).catch(throwBeforeChange);
+      listener.checked(keeps);
       if (next.step === 'moves')
         return { moves: next.moves, findings: next.findings as DeployFindings };
       const made = commit && (await this.commit(commit));
@@ -239,7 +242,10 @@ export class DeployAtAnchors implements DeployRoute {
   ): Promise<Result> {
     const [{ access }, { timeoutMs }] = [this, this.options];
     await access.reach(true, timeoutMs);
-    return access.anchors.call(call, question, { timeoutMs }, read).catch(throwIfForCopy);
+    return access.anchors
+      .call(call, question, { timeoutMs }, read)
+      .catch(throwIfForCopy)
+      .catch(throwIfNoRoom);
   }
 
   private verified(sent: SentEvidence): MoveEvidence {
@@ -321,6 +327,18 @@ function throwIfForCopy(error: unknown): never {
   if (!(error instanceof WnError)) throw error;
   const isForCopy = hasReason(error, NEEDS_COPY_REASON) || error.message === UNKNOWN_CALL_TEXT;
   throw isForCopy ? new NeedsCopy(error.message) : error;
+}
+
+/** An anchor without room sends the job on to the next one. So the last such answer says why none is left. */
+function throwIfNoRoom(error: unknown): never {
+  const cause = hasCode(error, 'no_quorum') ? error.cause : null;
+  if (!(cause instanceof WnError) || !isRefusedForRoom(cause)) throw error;
+  throw new WnError('disk_full', cause.message, { hint: cause.hint, details: cause.details });
+}
+
+function throwBeforeChange(error: unknown): never {
+  if (!hasCode(error, 'disk_full')) throw error;
+  throw withHint(error, safeAndNext('nothing was changed', error.hint));
 }
 
 /** First prints what the anchor had to say before it refused. */

@@ -63,11 +63,18 @@ import { FileCursor, type PathRead } from './fileCursor.js';
 import { onlyInCopy } from './deployCalls.js';
 import { addReceipts } from './deployEvidence.js';
 import { DeployPlanner, type CommitPlanner } from './planDeploy.js';
-import { acceptedAmong, chunksOfFolder, nextChunks, noRoomError } from './takeBuild.js';
+import {
+  acceptedAmong,
+  chunksOfFolder,
+  nextChunks,
+  noRoomError,
+  requireRoom,
+} from './takeBuild.js';
 import { Planner } from '../deploy/planner.js';
 import { surveyTags } from '../deploy/route.js';
 import { frontierNow } from '../../repo/history/api.js';
 import { fillExactFiles } from '../../tree/commit/exactFiles.js';
+import { isRefusedForRoom } from '../../core/model/room.js';
 
 const POLL_MS = 5;
 /** After these, as after missing content, another anchor may serve the job. */
@@ -183,7 +190,9 @@ class RunnerSession implements Handlers {
       this.endTurn();
       const failure = rethrowIfBug(error);
       const isOwnFault = OWN_FAULTS.includes(failure.code) || failure.details['missing'] === true;
-      return encodeFailure(isOwnFault ? new WnError('unreachable', failure.message) : failure);
+      const { message: text, hint, details } = failure;
+      const forNext = isRefusedForRoom(failure) ? { hint, details } : {};
+      return encodeFailure(isOwnFault ? new WnError('unreachable', text, forNext) : failure);
     }
   }
 
@@ -391,6 +400,9 @@ class RunnerSession implements Handlers {
 
   planFolderReturn: Handlers['planFolderReturn'] = (question, limits) =>
     this.planDeploy(question, limits, (planner) => planner.folder(question));
+
+  checkRoom: Handlers['checkRoom'] = (chunks) =>
+    this.host.shared.read(() => (requireRoom(this.replica, chunks), {}));
 
   putChunks: Handlers['putChunks'] = async ({ chunks, ...place }, limits) => {
     const { host, replica } = this;

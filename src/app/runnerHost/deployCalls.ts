@@ -27,6 +27,7 @@ import {
   TAG,
   TEXTS,
   TOKEN,
+  NOTHING,
 } from './callParts.js';
 
 /** An anchor's answer for what the job couldn't check, or the anchor can't plan. The message says why. */
@@ -147,7 +148,7 @@ export const DEPLOY_CALLS = {
     record('plan of a release', {
       ...{ notes: NOTES, keeps: TEXTS },
       next: union('step', 'step', {
-        build: { commit: nullable(PLANNED_COMMIT), notes: NOTES },
+        build: { commit: nullable(PLANNED_COMMIT), notes: NOTES, roomBytes: uint('room') },
         /** The job adds a commit that deletes these files again. */
         interim: { commit: PLANNED_COMMIT },
         moves: { moves: MOVES, findings: JSON_OBJECT, evidence: EVIDENCE },
@@ -185,6 +186,8 @@ export const DEPLOY_CALLS = {
     }),
     HASHES,
   ],
+  /** Fails unless the anchor has room for those of the chunks that it lacks. */
+  checkRoom: [list('chunks', record('chunk', { hash: hex('chunk'), size: uint('size') })), NOTHING],
   /** Like `watchServers`, but a server fails if it keeps a changed file. */
   watchRelease: [record('watchRelease', SERVER_WATCH), JSON_OBJECT],
 } as const;

@@ -21,6 +21,7 @@ import { nodeOfToken } from '../group/requests/claimsHere.js';
 import type { RunnerAnswer, RunnerQuestion } from './calls.js';
 import { NEEDS_COPY_REASON, onlyInCopy, type PlannedCommit } from './deployCalls.js';
 import { EvidenceCollector, type OpenEvidence } from './deployEvidence.js';
+import { roomBytesOf } from './takeBuild.js';
 
 type RunOfJob = Omit<RunnerQuestion<'planTurn'>, 'token'>;
 
@@ -93,7 +94,12 @@ export class DeployPlanner {
       else if (next.step === 'fetch') throw onlyInCopy('the release merges files');
       else if (next.step === 'build' && !question.isCommitted) {
         const commit = this.commitOf(next.change, order.build!.files);
-        return answer({ step: 'build', commit, notes: notesOfChange(next.change) });
+        return answer({
+          step: 'build',
+          commit,
+          notes: notesOfChange(next.change),
+          roomBytes: roomBytesOf(replica),
+        });
       } else if (next.step === 'interim') {
         const { wanted, present, message } = next.change;
         const own = present(currentStateOf(replica));

@@ -34,19 +34,23 @@ export class DeltaRetries {
     return this.unstored.has(hash);
   }
 
-  /** Throws `invalid` if the peer was asked for the whole chunk. */
-  noteForm(hash: string, form: Uint8Array): void {
-    const { bases = [] } = parseFormHead(form) ?? {};
-    if (bases.length === 0) return;
+  /** `form` is null for a raw chunk. Throws `invalid` for a delta, if the peer was asked for the whole chunk. */
+  noteArrived(hash: string, form: Uint8Array | null): void {
+    const { bases = [] } = (form && parseFormHead(form)) ?? {};
+    if (bases.length === 0) return void this.unstored.delete(hash);
     const { askedWith = 'any base' } = this.unstored.get(hash) ?? {};
     if (askedWith === 'no base') throw new WnError('invalid', 'a delta instead of a whole chunk');
     this.unstored.set(hash, { bases, askedWith });
   }
 
-  /** Call this with each batch that the store has handled. */
+  /**
+   * Call this with each batch that the store has handled. `wn gc` asks for chunks that are here, so only
+   * the bases show whether a delta could be read.
+   */
   noteKept(hashes: readonly string[]): void {
+    const isHere = (hash: string): boolean => this.store.holdsBlob(hash);
     for (const hash of hashes)
-      if (this.unstored.has(hash) && this.store.holdsBlob(hash)) this.unstored.delete(hash);
+      if (this.unstored.get(hash)?.bases.every(isHere) && isHere(hash)) this.unstored.delete(hash);
   }
 
   /** The next request for some of `wanted`. Changes nothing until `noteAsked`. */

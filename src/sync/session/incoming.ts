@@ -166,7 +166,7 @@ export class IncomingStream {
       return;
     }
     const isForm = blob.type === 'form';
-    if (isForm) this.retries.noteForm(blob.hash, blob.bytes);
+    this.retries.noteArrived(blob.hash, isForm ? blob.bytes : null);
     this.chunks.push({ hash: blob.hash, bytes: blob.bytes, ...(isForm && { isForm }) });
     this.chunksWaiting += bytes;
   }

@@ -165,7 +165,7 @@ describe('old builds that an anchor has', () => {
       assert.equal(await lackedBy(web), 10);
       assert.equal((await web.ok('fsck', '--full')).missing, undefined);
       await deploy('--undo', '3');
-      await web.ok('sync');
+      assert.match(await web.text('sync'), /\b[1-9] files written/);
       assertShows(web, filesOfBuild(2));
       assert.equal(await lackedBy(web), 5);
     }));
@@ -245,6 +245,19 @@ describe('old builds that an anchor has', () => {
       await web.ok('tag', 'back', 'live@{2}');
       await web.ok('config', 'receive.tag', 'back');
       assertShows(web, filesOfBuild(2));
+    }));
+
+  it('leave a server with each wn gc, although the anchor sends deltas on dropped ones', () =>
+    inWorld(async (world) => {
+      const { release, addServer } = await startReleases(world);
+      const web = await addServer('web');
+      for (const build of [1, 2, 3, 4, 5]) {
+        await release(build);
+        await web.ok('sync');
+        const { oldVersions } = await web.ok('gc', '--old-versions', '0');
+        assert.equal(oldVersions.unconfirmed, 0);
+      }
+      assert.equal(await lackedBy(web), 15);
     }));
 
   it('don’t stop a second server that syncs only with the first', () =>
