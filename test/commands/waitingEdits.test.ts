@@ -50,6 +50,25 @@ describe('an automatic commit that holds an edit of settings', () => {
     return lap.run('schedule', 'run', '--commit', '--quiet');
   };
 
+  it('goes on holding them if the user renames the held file, or one that waits', async () => {
+    lap.write('app/shop.conf', `token=${TOKEN}\n`);
+    edit('proxy/site.conf');
+    await cron();
+    for (const [from, to] of [
+      ['app/shop.conf', 'app/store.conf'],
+      ['app/store.conf', 'app/deep/store.conf'],
+      ['proxy/site.conf', 'proxy/web.conf'],
+    ]) {
+      fs.renameSync(join(lap.folder, from), join(lap.folder, to));
+      await cron();
+      await desk.ok('sync');
+      assert.equal(desk.read('proxy/site.conf'), FILES['proxy/site.conf'], to);
+    }
+    lap.write('app/deep/store.conf', 'port=70\n');
+    assert.equal((await cron()).exit, 0);
+    assert.equal(desk.read('proxy/web.conf'), lap.read('proxy/web.conf'));
+  });
+
   it('holds the edits of that run, and later ones only in its own folder', async () => {
     lap.write('app/shop.conf', `token=${TOKEN}\n`);
     edit('proxy/site.conf', 'notes.md');

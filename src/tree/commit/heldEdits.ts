@@ -42,6 +42,7 @@ export function besideHeldEdits(
   { save, allowed }: CommitOptions,
 ): FindingsBesideHolds {
   const { replica, state } = places;
+  holds.followRenames(scannedMoves);
   const changes = uncommittedChangesOf(findings);
   const strong = changesNeedingStrong(work, state, changes);
   const needsStrong = new Set(strong.map(({ path }) => path));
@@ -101,7 +102,7 @@ function holdWaitingEdits(
     byFolder.getOrInsert(parentPath(cause.path), new Set()).add(cause.runMs);
 
   const waiting = edits.flatMap(({ path, from }) => {
-    const before = holds.earlier.get(path);
+    const before = holds.earlierOf(path);
     // A file that waits stays waiting, also if its own hold has ended.
     const runs = [...(before?.awaits ?? []), ...(before?.isCause ? [before.runMs] : [])];
     if (holds.isNewEdit(path)) {

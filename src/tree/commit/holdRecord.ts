@@ -11,6 +11,7 @@ import { matchesPathFilter } from '../paths/names.js';
 import { compareWithDisk } from '../write/onDisk.js';
 import type { TrackedFolder } from '../write/plan.js';
 import type { NodeId } from '../../core/model/ids.js';
+import type { DetectedMoves } from '../scan/moves.js';
 
 const RECORD_PATH = 'tree/holds.json';
 
@@ -19,6 +20,8 @@ export interface RecordedHold {
   readonly path: string;
   /** Present for a committed file, whose hold follows a colleague's rename. */
   readonly node?: NodeId | undefined;
+  /** Present for a committed file at a new path, whose hold follows the user's further renames. */
+  readonly movedNode?: NodeId | undefined;
   readonly reason: HoldReason;
   /** Why the path is held, without a hint. */
   readonly message: string;
@@ -67,6 +70,8 @@ export function isSilentAt({ reason, sinceMs }: RecordedHold, nowMs: number): bo
 export class HoldsOfRun {
   readonly nowMs: number;
   readonly earlier: ReadonlyMap<string, RecordedHold>;
+  private moved: DetectedMoves['moved'] = new Map();
+  private readonly byNode = new Map<NodeId | undefined, RecordedHold>();
   private readonly noted = new Map<string, RecordedHold>();
 
   /** `under` are the paths that the commit scans. */
@@ -83,9 +88,22 @@ export class HoldsOfRun {
     return [...this.earlier.values()].filter(({ path }) => !matchesPathFilter(path, this.under));
   }
 
+  /** Otherwise a renamed file would begin a new run, and the edits that wait for it would go out. */
+  followRenames({ moved }: DetectedMoves): void {
+    this.moved = moved;
+    for (const hold of moved.size === 0 ? [] : readHoldRecord(this.places.replica.ports.storage))
+      this.byNode.set(hold.movedNode ?? hold.node, hold);
+  }
+
+  /** The earlier hold of the file that is at this path now. */
+  earlierOf(path: string): RecordedHold | undefined {
+    const node = this.moved.get(path)?.node;
+    return this.earlier.get(path) ?? (node === undefined ? undefined : this.byNode.get(node));
+  }
+
   /** True if no earlier run has held the file as it is now. */
   isNewEdit(path: string): boolean {
-    const before = this.earlier.get(path);
+    const before = this.earlierOf(path);
     return before === undefined || before.stamp !== this.stampOf(path);
   }
 
@@ -93,10 +111,11 @@ export class HoldsOfRun {
   note(held: HeldPath, more?: Partial<RecordedHold>): RecordedHold {
     return this.noted.getOrInsertComputed(held.path, (path) => {
       const { nowMs } = this;
-      const [{ reason }, before, stamp] = [held, this.earlier.get(path), this.stampOf(path)];
+      const [{ reason }, before, stamp] = [held, this.earlierOf(path), this.stampOf(path)];
       const hold = {
         path,
         node: this.places.state.entries.get(path)?.node,
+        movedNode: this.moved.get(path)?.node,
         reason,
         message: printText(adviceOf(held.why).message),
         runMs: before?.runMs ?? nowMs,
