@@ -61,7 +61,7 @@ export function besideHeldEdits(
     return entry !== undefined && entry.type !== 'folder' && isProgramFile(replica, entry.node);
   };
   const isCause = ({ path, reason }: HeldPath): boolean =>
-    HOLDS[reason].holdsOthersMs > 0 && isProgram(path);
+    HOLDS[reason].holdsOthersMs > 0 && (isProgram(path) || holds.earlierOf(path)?.isCause === true);
   const found = [...findings.found.refused, ...strong, ...older].filter(isCause);
   const noted = found.map((held) => holds.note(held, { isCause: true }));
   const causes = [...holds.unscanned, ...noted].filter((hold) => holdsOthers(hold, holds.nowMs));

@@ -71,7 +71,8 @@ export class HoldsOfRun {
   readonly nowMs: number;
   readonly earlier: ReadonlyMap<string, RecordedHold>;
   private moved: DetectedMoves['moved'] = new Map();
-  private readonly byNode = new Map<NodeId | undefined, RecordedHold>();
+  /** The earlier holds whose files have left their paths, by worknode and by stamp. */
+  private readonly vanished = new Map<string | undefined, RecordedHold>();
   private readonly noted = new Map<string, RecordedHold>();
 
   /** `under` are the paths that the commit scans. */
@@ -91,14 +92,18 @@ export class HoldsOfRun {
   /** Otherwise a renamed file would begin a new run, and the edits that wait for it would go out. */
   followRenames({ moved }: DetectedMoves): void {
     this.moved = moved;
-    for (const hold of moved.size === 0 ? [] : readHoldRecord(this.places.replica.ports.storage))
-      this.byNode.set(hold.movedNode ?? hold.node, hold);
+    for (const hold of readHoldRecord(this.places.replica.ports.storage)) {
+      if (hold.stamp === null || this.stampOf(hold.path) !== null) continue;
+      this.vanished.set(hold.movedNode ?? hold.node, hold).set(hold.stamp, hold);
+    }
   }
 
-  /** The earlier hold of the file that is at this path now. */
+  /** The earlier hold of the file that is at this path now. The scan finds no move of a file that it refuses. */
   earlierOf(path: string): RecordedHold | undefined {
-    const node = this.moved.get(path)?.node;
-    return this.earlier.get(path) ?? (node === undefined ? undefined : this.byNode.get(node));
+    const known = this.earlier.get(path);
+    if (known !== undefined || this.vanished.size === 0) return known;
+    const key = this.moved.get(path)?.node ?? this.stampOf(path);
+    return key === null ? undefined : this.vanished.get(key);
   }
 
   /** True if no earlier run has held the file as it is now. */
