@@ -75,7 +75,7 @@ describe('guards and their answers', () => {
       lap.write('a.yaml', saved);
       assert.match((await run()).text, /a\.yaml: lacks changes/);
       renameSync(join(lap.folder, 'a.yaml'), join(lap.folder, path));
-      await answer('I meant it');
+      await answer('Keep my save');
       if (path === 'a.yaml') await answer('Share this secret');
       assert.deepEqual([desk.read(path), lap.has(FILE)], [saved, false]);
     });
@@ -173,41 +173,17 @@ describe('guards and their answers', () => {
     assert.notEqual((await lap.ok('commit', 'docs/out/a.md')).commit, null);
   });
 
-  describe('a save that looks stale', () => {
-    const REOPENED = `${TASK}It still flickers.\n`;
-    beforeEach(async () => {
-      await desk.ok('set', 'task.md', 'status=done');
-      await run();
-      lap.write('task.md', REOPENED);
-      await run();
-      assert.match(desk.read('task.md'), /status: done[^]*flickers/);
-    });
-
-    it('is listed, and a tick keeps it along with later edits', async () => {
-      assert.match(lap.read(FILE), /text is back:\s+status: done[^]*text is gone:\s+status: todo/);
-      assert.deepEqual((await lap.ok('status')).staleSaves, ['task.md']);
-      assert.equal(lap.notifications.length, 1);
-      desk.write('task.md', `${desk.read('task.md')}Try a new bulb.\n`);
-      await desk.ok('commit');
-      await run();
-      await answer('Keep my save');
-      assert.deepEqual(
-        [desk.read('task.md'), lap.has(FILE)],
-        [`${REOPENED}Try a new bulb.\n`, false],
-      );
-    });
-
-    it('stands if it is repeated, and what it drops stays listed', async () => {
-      await answer('Leave the file');
-      assert.equal(lap.has(FILE), false);
-      lap.write('task.md', `${REOPENED}Really.\n`);
-      await run();
-      assert.equal(desk.read('task.md'), `${REOPENED}Really.\n`);
-      assert.match(lap.read(FILE), /your version stands.\s+This text is gone:\s+status: done\n/);
-      lap.remove(FILE);
-      await run();
-      assert.equal(lap.has(FILE), false);
-    });
+  it('commits a note that looks stale as it was saved, and lists what the save has dropped', async () => {
+    const reopened = `${TASK}It still flickers.\n`;
+    await desk.ok('set', 'task.md', 'status=done');
+    await run();
+    lap.write('task.md', reopened);
+    await run();
+    assert.equal(desk.read('task.md'), reopened);
+    assert.match(lap.read(FILE), /text is gone:\s+status: done\n/);
+    await lap.ok('conflicts', 'task.md', '--stale-save', 'keep');
+    await run();
+    assert.deepEqual([lap.has(FILE), desk.read('task.md')], [false, reopened]);
   });
 
   it('keeps a text and the binary file that replaced it, as two files', async () => {

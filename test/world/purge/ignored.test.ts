@@ -196,9 +196,9 @@ describe('a purge of files that .wnignore names', () => {
       assert.deepEqual([kept.erased, kept.ignoredFiles, web.has(BINARY)], [false, 'kept', true]);
     }));
 
-  it('doubts a remote with 0.9, and exits with 3 only if the file is ignored', () => {
-    const pattern = 'utf8(REPORT_MARKS[report])';
-    const fault = { file: 'app/workspace/afterPurge.ts', pattern, replacement: "utf8('checked')" };
+  it('doubts a remote whose report doesn’t mention ignored files, and exits with 3 only if the file is ignored', () => {
+    const pattern = 'markedSalt(REPORT_MARKS[report])';
+    const fault = { file: 'app/workspace/afterPurge.ts', pattern, replacement: "markedSalt('checked')" };
     return withFault(fault, async (world) => {
       const [ann] = await startServer(world);
       await ignoreEverywhere(ann);
