@@ -206,7 +206,9 @@ describe('a file that is added to a note', () => {
     const asked = begin('a.jpg', 1_000);
     await new Promise((resolve) => asked.write(bytesOf(500), resolve));
     asked.destroy();
-    const key = Buffer.from(`-----BEGIN OPENSSH ${'PRIVATE'} KEY-----\n${'A'.repeat(70)}\n`);
+    const key = Buffer.from(
+      `-----BEGIN OPENSSH ${'PRIVATE'} KEY-----\n${'b3BlbnNzaC1rZX'.repeat(5)}\n`,
+    );
     const refused: readonly (readonly [Partial<Upload>, RegExp])[] = [
       [{ size: 10 }, /size that was announced/],
       [{ size: 300_001 }, /size that was announced/],

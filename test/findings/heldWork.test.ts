@@ -97,7 +97,11 @@ describe('work that waits', () => {
 
   for (const [what, path, text] of [
     ['is too large', 'large.txt', 'x'.repeat(2_000)],
-    ['looks like a secret', 'key.pem', `-----BEGIN RSA PRIVATE KEY-----\n${'MIIEowIBAAKCAQ7x'.repeat(4)}\n`],
+    [
+      'looks like a secret',
+      'key.pem',
+      `-----BEGIN RSA PRIVATE KEY-----\n${'MIIEowIBAAKCAQ7x'.repeat(4)}\n`,
+    ],
   ] as const) {
     it(`shows a file that ${what}`, async () => {
       await lap.ok('config', 'commit.newFileBytesMax', '1000');
