@@ -38,6 +38,9 @@ async function editedFilm(edited: Buffer, first = FILM) {
   return { world, files, dir, replica, disk, ref, commit, holds };
 }
 
+/** The check for secrets reads all of a database first, and only the start of other binary files. */
+const searchesOf = (kind: string): number => (kind === 'a database' ? 1 : 0);
+
 describe('tree, with a large file', () => {
   it('reads an edited file once, and cuts it where a new one would be cut', async () => {
     const parts = [
@@ -100,7 +103,7 @@ describe('tree, with a large file', () => {
       if (kind === 'an open file') dir.openForWriting = (paths) => new Set(paths);
       if (kind !== 'a file of this tick') world.passTime();
       assert.deepEqual(await commit(), []);
-      assert.equal(disk.readings, 2);
+      assert.equal(disk.readings - searchesOf(kind), 2);
       assert.ok(holds(edited));
     });
   }
@@ -195,7 +198,8 @@ describe('tree, with a new large file', () => {
       const shown = HIDDEN.includes(writer) ? before : { mtimeMs: before.mtimeMs };
       if (writer !== 'any program')
         dir.stat = (path) => (path === 'film' ? { ...stat(path)!, ...shown } : stat(path));
-      disk.amid = () => void (disk.readings === 1 && files.overwrite('film', later));
+      const stored = 1 + searchesOf(writer);
+      disk.amid = () => void (disk.readings === stored && files.overwrite('film', later));
       assert.deepEqual(await commit(), ['changed while it was read; commit again']);
       assert.equal(replica.view.entry('film'), null);
       dir.stat = stat;
