@@ -70,7 +70,7 @@ describe('the check for secrets', () => {
   it('has no other way to make a commit', () => {
     const known = {
       'has the check': ['tree/commit/workCopy.ts'],
-      'checks the typed text in app/runner/secrets.ts': [
+      'checks the typed text in app/runner/secrets.ts, and a build in app/deploy/build.ts': [
         'app/runner/anchorAccess.ts',
         'app/runner/ownCommits.ts',
       ],
@@ -86,7 +86,7 @@ describe('the check for secrets', () => {
       ],
     };
     assert.deepEqual(
-      filesWith(/author\.(?:commit|commitLarge|remake)\(|signRunnerCommits\(/),
+      filesWith(/author\.(?:commit|commitLarge|remake)\(|signRunnerChanges\(/),
       listed(known),
     );
   });

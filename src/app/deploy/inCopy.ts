@@ -145,12 +145,12 @@ export class DeployInCopy implements DeployRoute {
   private async catchUp(context: Context, fetches: 'all' | 'moves'): Promise<void> {
     const { group, repository } = this;
     const { timeoutMs } = this.options;
-    const fetch = async (): Promise<void> => {
+    const getCommits = async (): Promise<void> => {
       for (const line of await catchUpFully(context, repository, timeoutMs))
         await notice(context, line);
     };
-    if (fetches === 'moves') return fetch();
-    await fetchingAllReports(repository, fetch);
+    if (fetches === 'moves') return getCommits();
+    await fetchingAllReports(repository, getCommits);
     await group.refresh(timeoutMs);
     await group.updateFiles();
     await repository.flush();

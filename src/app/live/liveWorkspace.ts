@@ -279,8 +279,9 @@ export class LiveWorkspace {
   /** A session that follows a remote asks for no old versions, so a merge would wait for ever. */
   private async fetchBases(): Promise<number | undefined> {
     const context = withoutQuestions(withInterruptSignal(this.context, this.signal));
-    const fetch = this.repository.work.followed.name === null ? fetchMergeBases : fetchAwaitedBuild;
-    const end = await fetch(context, this.repository, this.shared).catch(rethrowIfBug);
+    const fetchAwaited =
+      this.repository.work.followed.name === null ? fetchMergeBases : fetchAwaitedBuild;
+    const end = await fetchAwaited(context, this.repository, this.shared).catch(rethrowIfBug);
     if (end === 'failed' || end instanceof WnError)
       return backOffMs(RETRY, ++this.failedFetches, null);
     this.failedFetches = 0;

@@ -144,7 +144,8 @@ export function withOpRecorded(
 ): NodeRecord {
   const seq = Math.max(node.touches.get(ref.log) ?? -1, ref.seq);
   const touches = withEntry(node.touches, ref.log, seq);
-  const rewrites = node.rewrites + Number(fields !== node.fields && fields.size === node.fields.size);
+  const rewrites =
+    node.rewrites + Number(fields !== node.fields && fields.size === node.fields.size);
   return copyNodeWith(node, { touches, fields, rewrites, updated: newerStamp(node.updated, at) });
 }
 

@@ -198,7 +198,11 @@ describe('a purge of files that .wnignore names', () => {
 
   it('doubts a remote whose report doesn’t mention ignored files, and exits with 3 only if the file is ignored', () => {
     const pattern = 'markedSalt(REPORT_MARKS[report])';
-    const fault = { file: 'app/workspace/afterPurge.ts', pattern, replacement: "markedSalt('checked')" };
+    const fault = {
+      file: 'app/workspace/afterPurge.ts',
+      pattern,
+      replacement: "markedSalt('checked')",
+    };
     return withFault(fault, async (world) => {
       const [ann] = await startServer(world);
       await ignoreEverywhere(ann);
