@@ -314,9 +314,10 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
   );
   const reasons = new Map(disputed.map((each) => [each.path, each]));
   const isFull = lacking.size > 0 && chunkPlanOf(repository.replica) !== null;
+  const { followed } = repository.work;
   let lacksTagged: boolean | undefined;
   const awaitsContents = (): boolean =>
-    (lacksTagged ??= repository.work.followed.missingBlobs().length > 0);
+    (lacksTagged ??= followed.name !== null && followed.missingBlobs().length > 0);
   const unwritten = (path: string): CopyFinding => {
     const reason = reasons.get(path);
     if (reason !== undefined)
