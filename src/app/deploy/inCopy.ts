@@ -120,8 +120,14 @@ export class DeployInCopy implements DeployRoute {
     return Promise.try(() => planReturn(this.planner(), order));
   }
 
-  async returnFolder(folder: FolderReturn, own: Build | null, print: NotePrinter): Promise<void> {
-    await this.commit(planFolderReturn(this.planner(), folder, own?.files ?? new Map()), print);
+  async returnFolder(
+    folder: FolderReturn,
+    own: Build | null,
+    print: NotePrinter,
+  ): Promise<boolean> {
+    const change = planFolderReturn(this.planner(), folder, own?.files ?? new Map());
+    await this.commit(change, print);
+    return change.paths.length > 0;
   }
 
   async move({ tag: name, state, message }: PlannedMove): Promise<string> {

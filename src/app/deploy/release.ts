@@ -46,6 +46,7 @@ async function takeLeftoversBack(deployment: Deployment, replaced: string | null
   for (const move of plan.moves) await deployment.moveBack(move);
   await deployment.returnFolders(plan);
   deployment.moved.clear();
+  deployment.mayHaveCommitted = true;
 }
 
 async function ship(

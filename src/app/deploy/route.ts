@@ -74,7 +74,8 @@ export interface DeployRoute {
   prepare(order: LocalOrder, listener: ReleaseListener): Promise<PreparedRelease>;
   /** Null if production has no earlier release. */
   planReturn(order: ReturnOrder): Promise<ReturnPlan | null>;
-  returnFolder(folder: FolderReturn, own: Build | null, print: NotePrinter): Promise<void>;
+  /** False if the folder had nothing of the build. */
+  returnFolder(folder: FolderReturn, own: Build | null, print: NotePrinter): Promise<boolean>;
   /** Makes a strong move, and returns its commit. Throws `conflict` if the tag has moved since the last survey. */
   move(move: PlannedMove): Promise<string>;
   /** Also sends the move. */

@@ -199,7 +199,11 @@ export class DeployAtAnchors implements DeployRoute {
     );
   }
 
-  async returnFolder(folder: FolderReturn, own: Build | null, print: NotePrinter): Promise<void> {
+  async returnFolder(
+    folder: FolderReturn,
+    own: Build | null,
+    print: NotePrinter,
+  ): Promise<boolean> {
     const question = { ...this.job, folder, own: own?.files ?? new Map() };
     const { commit, notes } = await this.call('planFolderReturn', question, (plan) => ({
       ...plan,
@@ -207,6 +211,7 @@ export class DeployAtAnchors implements DeployRoute {
     })).catch((error: unknown) => throwRefusal(error, print));
     if (commit !== null) await this.commit(commit);
     await print(notes);
+    return commit !== null;
   }
 
   async move(move: PlannedMove): Promise<string> {
