@@ -283,8 +283,8 @@ async function links(
   return resolveLinks(await catalog.current(), path, targets);
 }
 
-function work({ live, repository }: BoardSession): Promise<api.ClaimsAndJobs> {
-  return live.read(() => loadClaimsAndJobs(repository));
+async function work({ live, repository }: BoardSession): Promise<api.ClaimsAndJobs> {
+  return await live.read(() => loadClaimsAndJobs(repository));
 }
 
 async function people(session: BoardSession): Promise<api.DevicesAndInvitations> {

@@ -40,6 +40,7 @@ import { OldMerges } from '../tree/versions/oldMerges.js';
 import { revisionSince, revisionUpTo } from '../cli/options/revisionArgument.js';
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
+import { RunResults } from '../jobs/triggers/results.js';
 
 interface LogResult extends Page<LogItem> {
   readonly graph?: readonly string[];
@@ -58,7 +59,8 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     'name a deleted file by its last path, and a renamed one by an earlier path that no other ' +
     'file has now.\n\n' +
     'At a terminal and with --format, wn leaves out commits that only change devices, rights or tags, ' +
-    'unless you add --all. HEAD is the first commit of that list.\n\n' +
+    'or only record a trigger’s run, unless you add --all. HEAD is the first commit of that list. ' +
+    'A commit on a trigger’s paths has the result of the first run that had it.\n\n' +
     'wn up commits each save. One line stands for a run of such autosaves from one device. Five ' +
     'minutes without a save end a run, and so does any other commit of that device. With --each, ' +
     '--graph or --json, wn lists every commit.\n\n' +
@@ -125,7 +127,8 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     skip: Flags.integer({ min: 0, helpValue: 'N', description: 'Leave out the newest N.' }),
     reverse: Flags.boolean({ description: 'List the oldest first.' }),
     all: Flags.boolean({
-      description: 'Also list the changes of members, devices, rights and tags.',
+      description:
+        'Also list the changes of members, devices, rights and tags, and the records of runs.',
     }),
     ...changeFlags,
     ...formatFlags,
@@ -148,13 +151,14 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     'wn log --author laptop',
   ];
   static override readonly result =
-    '{items: [{commit, device, deviceName, member?, seq, hlc, time, msg, ops, level, valid, index?, wrote?, decision?: [{step, text, member?, role?, formerRole?, keys?}], decisionStands?, summary?, run?, matches?: [{path, change}], files?: as in wn diff, stat?: [{path, change, from?, added, removed, fields, binary?, attributes?}]}], total, next}';
+    '{items: [{commit, device, deviceName, member?, seq, hlc, time, msg, ops, level, valid, index?, wrote?, decision?: [{step, text, member?, role?, formerRole?, keys?}], decisionStands?, summary?, run?, results?: [{job, state}], matches?: [{path, change}], files?: as in wn diff, stat?: [{path, change, from?, added, removed, fields, binary?, attributes?}]}], total, next}';
 
   #view!: ChangeView;
   /** Null for wn's own lines. */
   #printer: CommitPrinter | null = null;
   #showTime: DatePrinter | undefined;
-  #hidden: CommitLog['hidden'] = { rights: 0, tag: 0 };
+  #hidden: CommitLog['hidden'] = { rights: 0, tag: 0, run: 0 };
+  #results: RunResults | undefined;
   #isRange = false;
 
   protected async execute(): Promise<LogResult | void> {
@@ -172,6 +176,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     if (flags['max-count'] === 0)
       return context.json ? { items: [], next: null, total: 0 } : undefined;
     const log = new CommitLog(replica, options);
+    if (this.#printer === null) this.#results = new RunResults(replica);
     const isOneByOne = isSlow || this.#printer !== null;
     const isMany = options.limit === 0 && log.total > TABLE_ROWS_MAX;
     if (!(isOneByOne || isMany) || flags.graph || context.json || context.inBatch) {
@@ -295,7 +300,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       if (entry === null) continue;
       const { commit } = entry;
       items.push({
-        ...logItemOf(replica, entry, style, !this.context.json),
+        ...logItemOf(replica, entry, style, !this.context.json, this.#results),
         ...(graph && !('at' in commit) && { deps: depsOf(replica, commit).map(showId) }),
         ...(list !== null && { stat: countChangedLines(log.changesOf(entry)) }),
         ...(patch && {
@@ -320,7 +325,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     let isEmpty = true;
     for (const entry of log.entries()) {
       if (entry !== null) {
-        const item = logItemOf(replica, entry, out.style, true);
+        const item = logItemOf(replica, entry, out.style, true, this.#results);
         if (isLong && !isEmpty && this.#printer === null) out.line();
         isEmpty = false;
         this.renderHeading(item, isLong, out);
@@ -344,7 +349,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
         out.table(logRows(items, out.style, this.#showTime));
         items = [];
       }
-      if (entry !== null) items.push(logItemOf(replica, entry, out.style, true));
+      if (entry !== null) items.push(logItemOf(replica, entry, out.style, true, this.#results));
       yield;
     }
     out.table(logRows(items, out.style, this.#showTime));
@@ -399,11 +404,18 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
   private renderLeftOut(next: string | null, out: TextOutput): void {
     if ((this.flags['max-count'] ?? this.flags.limit ?? 0) > 0) return;
     if (next !== null) out.footnote('There are older commits. For all, add -n 0');
-    const { rights, tag } = this.#hidden;
-    const what =
-      tag === 0 ? 'devices and rights' : rights === 0 ? 'tags' : 'devices, rights and tags';
-    const hidden = countWithNoun(rights + tag, `change of ${what} is`, `changes of ${what} are`);
-    if (rights + tag > 0) out.footnote(say`${hidden} hidden: ${wn('log', { all: true })}`);
+    const { rights, tag, run } = this.#hidden;
+    const kinds = [rights > 0 && ['devices', 'rights'], tag > 0 && 'tags', run > 0 && 'runs'];
+    const what = kinds
+      .flatMap((kind) => kind || [])
+      .join(', ')
+      .replace(/, (\w+)$/, ' and $1');
+    const hidden = countWithNoun(
+      rights + tag + run,
+      `change of ${what} is`,
+      `changes of ${what} are`,
+    );
+    if (what !== '') out.footnote(say`${hidden} hidden: ${wn('log', { all: true })}`);
   }
 }
 

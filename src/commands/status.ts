@@ -41,6 +41,8 @@ import { withUnsentWork } from '../app/remotes/unsentWork.js';
 import { commandName } from '../core/hints/commandName.js';
 import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
 import { EXIT } from '../core/errors.js';
+import { triggerLine, triggerStatuses, type TriggerStatus } from '../jobs/triggers/status.js';
+import type { Replica } from '../repo/replica.js';
 
 interface StatusResult extends FilesStatus, StoredStatus {
   readonly frontier: readonly string[];
@@ -54,6 +56,7 @@ interface StatusResult extends FilesStatus, StoredStatus {
   readonly build?: string;
   /** This copy's deletes and renames that other people's work undid, until the user resolves them. */
   readonly overridden: readonly OverriddenChangeResult[];
+  readonly triggers?: readonly TriggerStatus[];
   readonly findings: readonly CopyFinding[];
 }
 
@@ -66,7 +69,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'Lists added, modified, deleted and moved files, files that wn refuses to commit, and edits ' +
     'that need wn commit --strong. It also ' +
     'shows how many commits you and your remotes lack, as of the last sync with each, and why ' +
-    'that sync failed, if it did. It says if the schedule has stopped. After wn up, it ' +
+    'that sync failed, if it did. It says if the schedule has stopped, and has a line for each trigger. After wn up, it ' +
     'shows each other device: how it is reached, how far behind it is, or why it can’t be reached. ' +
     'The command ' +
     'changes no file of yours and waits for no lock.\n\n' +
@@ -105,7 +108,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, reason, why}], keptBack?: [{path, reason, why}], packages?: [{path, line}], waiting, incomplete, inUse?: [{path, reason, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, reason, why}], without?: [folder], follows?: tag, release?: state, build?, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, pendingCommits?: [{message, files, since, isDisputed, commitWith, dropWith}], needStrong?: [{path, reason, why}], leftOut?: [{path, kind, reason, why, …} as refused in wn commit], conflicts, uncommittedConflicts?, disputedTogether?: {folder, paths}, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, learned?, ahead, behind, lastOkAt, lockedAt?, refusedAt?, sending?: [{path, percent}], failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], silentServers?: [{name, tag}], failedServers?: [{name, tag, release, outcome, isCurrent}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, sending?, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since, isByCheck?}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, reason, why}], keptBack?: [{path, reason, why}], packages?: [{path, line}], waiting, incomplete, inUse?: [{path, reason, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, reason, why}], without?: [folder], follows?: tag, release?: state, build?, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, pendingCommits?: [{message, files, since, isDisputed, commitWith, dropWith}], needStrong?: [{path, reason, why}], leftOut?: [{path, kind, reason, why, …} as refused in wn commit], conflicts, uncommittedConflicts?, disputedTogether?: {folder, paths}, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, learned?, ahead, behind, lastOkAt, lockedAt?, refusedAt?, sending?: [{path, percent}], failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], silentServers?: [{name, tag}], failedServers?: [{name, tag, release, outcome, isCurrent}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, sending?, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since, isByCheck?}], typedOver, staleSaves?: [path], triggers?: [{trigger, state: idle|due|conflict|unapproved|stopped|unknown, lastRun: {job, state}, unapproved?: [commit], next}], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
   #diagnosis: Diagnosis | null = null;
 
@@ -140,6 +143,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       this.#diagnosis = diagnose(repository, stored);
     }
     const { name: follows, release, build } = repository.work.followed;
+    const triggers = this.#short ? [] : await this.triggers(replica, stored);
     const result = {
       ...files,
       ...stored,
@@ -152,6 +156,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       ...(release !== null && { release }),
       ...(build !== null && { build }),
       overridden: stored.conflicts === 0 ? [] : listOverriddenChanges(repository),
+      ...(triggers.length > 0 && { triggers }),
       findings: [
         ...withFailedSyncs(findings, stored.remotes),
         ...(await untoldFindings(repository)),
@@ -162,6 +167,15 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const messages = mergeEqual(against).map(({ message }) => printText(message));
     const message = firstFew(messages, NAMES_SHOWN, '; ');
     return new ResultWithExitCode(result, EXIT.conditionNotMet, message);
+  }
+
+  private async triggers(
+    replica: Replica,
+    { remotes }: StoredStatus,
+  ): Promise<readonly TriggerStatus[]> {
+    const syncedMs = Math.max(0, ...remotes.map(({ lastOkAt }) => Date.parse(lastOkAt ?? '') || 0));
+    const { time: showTime } = styleFor(this.context);
+    return triggerStatuses(replica, { syncedMs, ...(!this.context.json && { showTime }) });
   }
 
   protected render(result: StatusResult, out: TextOutput): void {
@@ -188,6 +202,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const build = result.build === undefined ? '' : ` (build ${result.build})`;
     if (result.follows !== undefined)
       out.line`this copy follows the tag ${result.follows}${at}${build}`;
+    for (const trigger of result.triggers ?? []) out.prose(triggerLine(trigger));
     renderNotices({ overridden: result.overridden }, out);
     const { all, device } = this.flags;
     const showsDetails = all || device !== undefined;

@@ -2,7 +2,6 @@
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { checkExecuteRight } from '../jobs/client/submit.js';
 import { findJobOrThrow } from '../jobs/client/findByName.js';
-import { DEFAULT_QUEUE } from '../jobs/client/load.js';
 import { noJobDueError, Worker as JobWorker, type WorkerEvent } from '../jobs/worker/worker.js';
 import { createSandbox } from '../jobs/worker/sandbox.js';
 import { showHostPort } from '../app/remotes/connect/address.js';
@@ -15,6 +14,7 @@ import { WnError } from '../core/errors.js';
 import { parseDuration } from '../tree/fields/dates.js';
 import { corrected } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
+import { DEFAULT_QUEUE } from '../jobs/client/parseSpec.js';
 
 /** A worker needs about this long to hear of the jobs that are due. */
 const IDLE_EXIT_MS_MIN = 1_000;

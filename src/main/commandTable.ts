@@ -52,6 +52,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   init: () => import('../commands/init.js'),
   invite: () => import('../commands/invite.js'),
   'job answer': () => import('../commands/job/answer.js'),
+  'job approve': () => import('../commands/job/approve.js'),
   'job cancel': () => import('../commands/job/cancel.js'),
   'job list': () => import('../commands/job/list.js'),
   'job logs': () => import('../commands/job/logs.js'),

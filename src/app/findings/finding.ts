@@ -67,6 +67,7 @@ const KINDS = {
   caught_bug: { check: 'files', level: 'warning', holdsWork: false },
   stopped_syncing: { check: 'files', level: 'warning', holdsWork: false },
   purged_edits: { check: 'files', level: 'warning', holdsWork: false },
+  failed_run: { check: 'files', level: 'warning', holdsWork: false },
   healed: { check: 'disk', level: 'warning', holdsWork: false },
 
   unwritable: { check: 'disk', level: 'problem', holdsWork: false },

@@ -51,6 +51,7 @@ import type { SkippedPath } from '../../tree/paths/names.js';
 import { answerCommand } from '../../tree/commit/staleSavePolicy.js';
 import { listStaleSaves } from '../../tree/text/staleSaveNotes.js';
 import type { Replica } from '../../repo/replica.js';
+import { failedRunAdvice, markRunsTold, untoldFailedRuns } from '../results/failedRuns.js';
 
 interface NoticeSentence extends Advice {
   readonly subject?: string;
@@ -455,6 +456,19 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     place: 'stderr',
     quiet: 'stderr',
     record: { untold: untoldConflicts, markTold: markConflictsTold },
+  },
+  failedRuns: {
+    shape: '[{job, trigger, number, revision, repairedBy?}]',
+    only: 'exchange',
+    sentences: each(failedRunAdvice),
+    more: (count) => say`${count} more; to list all: ${wn('job list', { state: 'failed' })}`,
+    quiet: 'stderr',
+    isMailed: true,
+    record: {
+      untold: ({ replica }, mayWrite) => untoldFailedRuns(replica, mayWrite),
+      markTold: ({ replica }, told) => markRunsTold(replica, told),
+    },
+    untoldAs: 'failed_run',
   },
   purged: {
     only: 'exchange',

@@ -27,7 +27,8 @@ const JOB_RECORDS_TOGETHER = 64;
 const RESUBMIT: BackOff = { firstMs: 1_000, maxMs: 1_000 };
 const LEDGER_CHECK_MS = 60_000;
 
-type Transaction = Pick<Proposal, 'actions' | 'expects'>;
+/** One that creates worknodes brings the nonce from which their ids derive. */
+type Transaction = Pick<Proposal, 'actions' | 'expects'> & Partial<Pick<Proposal, 'nonce'>>;
 
 /** An outcome that came with the answer, and that this copy's ledger may lack. */
 export interface DirectOutcome extends SettledEntry {
@@ -213,7 +214,7 @@ export class BatchingConsensusClient extends ConsensusClient {
     const { replica, signer } = this.repository;
     const proposals = groups.map((waiters) => ({
       ...combine(waiters.map(({ pending }) => pending.transaction)),
-      nonce: newNonce(replica),
+      nonce: waiters[0]?.pending.transaction.nonce ?? newNonce(replica),
     }));
     const results = signProposalBatch(
       replica,

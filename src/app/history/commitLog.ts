@@ -19,6 +19,7 @@ import {
 import { say, type UserText } from '../../core/phrase.js';
 import { FETCH_OLD_VERSIONS } from '../results/oldVersions.js';
 import { firstFew } from '../../core/text/firstFew.js';
+import { areOnlyJobFiles } from '../../tree/history/jobRecords.js';
 
 export interface CommitLogOptions extends TimelineOptions {
   /** Only commits whose message passes this test. */
@@ -27,7 +28,7 @@ export interface CommitLogOptions extends TimelineOptions {
   readonly pick?: (changes: Iterable<DiffWithVersions>) => Iterable<DiffWithVersions>;
   /** Only commits of which `pick` leaves a change. */
   readonly needsChange?: boolean;
-  /** Leaves out the commits that only change devices, rights or tags, and counts them. */
+  /** Leaves out the commits that only change devices, rights, tags or runs, and counts them. */
   readonly hidesUnlisted?: boolean;
   /** The number of matching commits that come before the page. */
   readonly skip?: number | undefined;
@@ -49,9 +50,10 @@ export class CommitLog {
   /** The cursor of the next page. Known once `entries` has ended. */
   next: string | null = null;
   /** The numbers of commits that `hidesUnlisted` has left out so far. */
-  readonly hidden: Record<UnlistedKind, number> = { rights: 0, tag: 0 };
+  readonly hidden: Record<UnlistedKind, number> = { rights: 0, tag: 0, run: 0 };
   private readonly timeline: Timeline;
   private readonly only: ReadonlySet<NodeId> | null;
+  private readonly namesOnlyJobs: boolean;
   private search: TextSearch | null = null;
   private lazyVersions: Versions | undefined;
 
@@ -62,6 +64,7 @@ export class CommitLog {
   ) {
     this.timeline = openTimeline(replica, { ...options, withDecisions: true });
     this.only = this.timeline.nodes && new Set(this.timeline.nodes);
+    this.namesOnlyJobs = this.only !== null && areOnlyJobFiles(replica, this.only);
   }
 
   /** The number of commits before the search. */
@@ -99,7 +102,8 @@ export class CommitLog {
     let last: TimelineCommit | undefined;
     for (const commit of this.timeline.commits) {
       const kind = hidesUnlisted === true ? unlistedKindOf(this.replica, commit) : null;
-      const isHidden = kind !== null;
+      // Whoever names a run's file asks for its commits.
+      const isHidden = kind !== null && !(kind === 'run' && this.namesOnlyJobs);
       // Doesn't look for one more match, which might take the rest of the history.
       if (!isHidden && last !== undefined && count === limit) {
         this.next = cursorAfter(this.replica.history, last);

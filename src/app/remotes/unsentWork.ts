@@ -26,7 +26,7 @@ export async function withUnsentWork(
       const record = history.record(commit);
       if (record?.part === true) continue;
       const kind = record?.state === 'live' ? unlistedKindOf(replica, commit) : null;
-      unsent[kind ?? 'listed']++;
+      unsent[kind === null || kind === 'run' ? 'listed' : kind]++;
     }
     return { ...remote, unsent };
   };

@@ -2,7 +2,13 @@
 import { stampTime } from '../../core/model/hlc.js';
 import type { Op } from '../../core/model/op.js';
 import { includes, withoutHalfChanges, type CommitRef } from '../../repo/history/api.js';
-import { combineByPath, momentOfCommit, strongIndexAt, type Moment } from '../../repo/past/api.js';
+import {
+  combineByPath,
+  momentOfCommit,
+  strongIndexAt,
+  type Moment,
+  nodeOpsInCommits,
+} from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isMemberDecision } from '../../repo/strong/api.js';
 import { isTagCommit } from '../../repo/tags/api.js';
@@ -15,6 +21,9 @@ import {
   type TimelineCommit,
   type TimelineOptions,
 } from './timeline.js';
+import { belongsToRun } from '../../tree/history/triggerRuns.js';
+import { areOnlyJobFiles, onlyRecordsJobs } from '../../tree/history/jobRecords.js';
+import { JOBS_FOLDER } from '../../core/model/jobFiles.js';
 
 const RIGHTS_OPS: readonly Op['op'][] = [
   'genesis',
@@ -26,15 +35,25 @@ const RIGHTS_OPS: readonly Op['op'][] = [
   'barrier',
 ];
 
-/** What a commit changes, if that is no file. Git has no commits for such changes. */
-export type UnlistedKind = 'rights' | 'tag';
+/** What a commit changes, if that is no file, or only the record of a trigger's run. Git has no commits for such changes. */
+export type UnlistedKind = 'rights' | 'tag' | 'run';
 
 /** Null for a listed commit, and if this device can't read all of the commit. */
 export function unlistedKindOf(replica: Replica, commit: TimelineCommit): UnlistedKind | null {
   const { history, fold } = replica;
-  if ('at' in commit) return isMemberDecision(commit) ? 'rights' : null;
+  if ('at' in commit) {
+    if (isMemberDecision(commit)) return 'rights';
+    return commit.writes.some(({ node }) => belongsToRun(replica, node)) &&
+      areOnlyJobFiles(
+        replica,
+        commit.writes.map(({ node }) => node),
+      )
+      ? 'run'
+      : null;
+  }
   if (commit.autosaves !== undefined) return null;
   if (isTagCommit(replica, commit)) return 'tag';
+  if (onlyRecordsRuns(replica, commit)) return 'run';
   const groups = fold.groups.of(history.commit(commit));
   // An earlier part may have changed files. The barrier's only other part is the upgrade of the format.
   if (history.record({ log: commit.log, seq: commit.seq - 1 })?.part === true)
@@ -43,6 +62,17 @@ export function unlistedKindOf(replica: Replica, commit: TimelineCommit): Unlist
     ? precedesDecision(replica, commit)
     : groups.every((group) => group?.ops.every(({ op }) => RIGHTS_OPS.includes(op)) === true);
   return changesOnlyRights ? 'rights' : null;
+}
+
+/** Stops at the first other file, so a large commit costs no more than a small one. */
+function onlyRecordsRuns(replica: Replica, commit: CommitRef): boolean {
+  if (replica.view.entry(JOBS_FOLDER) === null) return false;
+  let hasRun = false;
+  for (const { node } of nodeOpsInCommits(replica, [commit])) {
+    if (!belongsToRun(replica, node)) return false;
+    hasRun = true;
+  }
+  return hasRun && onlyRecordsJobs(replica, commit);
 }
 
 /**

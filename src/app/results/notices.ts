@@ -15,6 +15,7 @@ import type { OverriddenChangeResult } from './overridden.js';
 import type { TakenOutResult } from './quarantined.js';
 import type { StaleSaveResult } from './staleSave.js';
 import type { HeldPath, UnwrittenPath } from '../../tree/paths/holds.js';
+import type { FailedRun } from './failedRuns.js';
 
 export interface Notices {
   /** Files that an editor saved over changes that had arrived meanwhile. The commit kept those. */
@@ -62,6 +63,8 @@ export interface Notices {
   /** Changed files that other devices have claimed. */
   readonly claimed?: readonly ClaimedFile[];
   readonly conflicted?: readonly ConflictedFile[];
+  /** Failed runs of triggers that had this device's commits. */
+  readonly failedRuns?: readonly FailedRun[];
   /** Sentences on what a purge did to the files of this copy. */
   readonly purged?: readonly string[];
   readonly healed?: HealedCounts;

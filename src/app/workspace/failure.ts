@@ -7,6 +7,7 @@ import { commandName } from '../../core/hints/commandName.js';
 import { sizeText } from '../../core/text/sizes.js';
 import { errnoOf, toFileError } from '../../node/disk/faults.js';
 import { diskSpaceAt } from '../../node/disk/room.js';
+import type { UserText } from '../../core/phrase.js';
 
 /** Codes that always come from a disk. Others may also come from the network. */
 const DISK_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS']);
@@ -43,6 +44,6 @@ export function withSpaceToFree(error: WnError, folder: string): WnError {
   });
 }
 
-export function interruptedError(hint?: string): WnError {
+export function interruptedError(hint?: UserText): WnError {
   return new WnError('interrupted', 'interrupted', { hint });
 }

@@ -19,6 +19,7 @@ export type StoredField =
   | 'windowsNames'
   | 'lastingTold'
   | 'dropsTold'
+  | 'runsTold'
   | OnceField
   | `${OnceField}Told`;
 /** Each commit finds the cause of these again, but the user hears of a path only once. */

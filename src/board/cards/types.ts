@@ -362,6 +362,8 @@ export interface ClaimsAndJobs {
   readonly claims: readonly CardClaim[];
   /** Newest first. */
   readonly jobs: readonly JobSummary[];
+  /** Each with its last result, and what its next run waits for. */
+  readonly triggers: readonly { readonly name: string; readonly text: string }[];
 }
 
 export interface CardClaim extends Pick<CardSummary, 'id' | 'path' | 'title'> {

@@ -21,20 +21,27 @@ import { pushAndReleaseClaim } from '../../app/claims/handIn.js';
 import { isClaimedHere } from '../../app/claims/worktreeClaims.js';
 import type { BoardSession } from './session.js';
 import type { Warn } from '../../app/claims/findCurrent.js';
+import { triggerStatuses, triggerText } from '../../jobs/triggers/status.js';
+import { printText } from '../../core/phrase.js';
 
 /** How long a claim lasts that somebody makes on the board. */
 const CARD_LEASE_MS = 60 * 60_000;
 const STEP_CHARS_MAX = 200;
 
-export function loadClaimsAndJobs(repository: Repository): ClaimsAndJobs {
+export async function loadClaimsAndJobs(repository: Repository): Promise<ClaimsAndJobs> {
   const { replica } = repository;
+  const triggers = (await triggerStatuses(replica)).map((each) => ({
+    name: each.trigger,
+    text: printText(triggerText(each)),
+  }));
   const jobs = listJobs(replica, replica.ports.clock.wallMs()).map((shown): JobSummary => {
     const { job: name, state, waits = null, command, attempt } = shown;
     const { node, job } = findJob(replica, name)!;
     const { wake, woken, parent } = job;
     const question = wake === null || woken ? null : wake.question;
     // The parent's name may belong to a newer job by now.
-    const above = parent && replica.view.entry(jobPath(parent.name));
+    // A run has a row of its own, so that its result shows at once.
+    const above = job.runNumber === null && parent && replica.view.entry(jobPath(parent.name));
     return {
       ...{ name, state, waits, command, attempt, question },
       parent: above && showId(above.node) === parent.id ? parent.name : null,
@@ -44,7 +51,7 @@ export function loadClaimsAndJobs(repository: Repository): ClaimsAndJobs {
       finished: isFinished(job) ? timeOrNull(readJobField(replica, node, 'finished')) : null,
     };
   });
-  return { claims: listCardClaims(repository), jobs };
+  return { claims: listCardClaims(repository), jobs, triggers };
 }
 
 /** Members can write anything into a job's fields. */

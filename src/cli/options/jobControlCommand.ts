@@ -7,6 +7,7 @@ import { jobStatusByName, stateText, type JobStatus } from '../../jobs/client/co
 import { ownJobOrName, type JobRef } from '../../jobs/client/findByName.js';
 import type { LoadedJob } from '../../jobs/client/load.js';
 import type { Outcome } from '../../app/workspace/outcome.js';
+import { nonEmpty } from '../../core/collections.js';
 
 export const jobArgs = {
   job: Args.string({ required: true, description: 'The job’s name, or the path of its file.' }),
@@ -16,6 +17,8 @@ export const steerFlags = { timeout: timeoutFlag };
 export interface JobControlResult extends JobStatus {
   /** The jobs that were cancelled with this one. */
   readonly descendants?: readonly string[];
+  /** The jobs that its failure had cancelled, and that were queued with it. */
+  readonly followers?: readonly string[];
 }
 
 export abstract class JobControlCommand extends WnCommand<
@@ -33,7 +36,7 @@ export abstract class JobControlCommand extends WnCommand<
     group: ConsensusClient,
     ref: JobRef,
     timeoutMs: number,
-  ) => Promise<LoadedJob & { readonly descendants?: readonly string[] }>;
+  ) => Promise<LoadedJob & Pick<JobControlResult, 'descendants' | 'followers'>>;
 
   protected async execute(): Promise<Outcome<JobControlResult>> {
     const repository = await this.repository();
@@ -41,13 +44,21 @@ export abstract class JobControlCommand extends WnCommand<
     await workCopyAfterClaimCheck(this.context, repository, { token: undefined });
     const group = new ConsensusClient(this.context, repository);
     const ref = ownJobOrName(repository.replica, this.args.job);
-    const { descendants = [], ...found } = await this.steer(group, ref, this.flags.timeout);
+    const {
+      descendants = [],
+      followers = [],
+      ...found
+    } = await this.steer(group, ref, this.flags.timeout);
     const status = jobStatusByName(repository.replica, found, this.context.clock.wallMs());
-    return { ...status, ...(descendants.length > 0 && { descendants }) };
+    return { ...status, ...nonEmpty({ descendants, followers }) };
   }
 
-  protected render({ job, descendants = [], ...status }: JobControlResult, out: TextOutput): void {
+  protected render(
+    { job, descendants = [], followers = [], ...status }: JobControlResult,
+    out: TextOutput,
+  ): void {
     out.line`${out.style.bold(job)}: ${stateText(status)}`;
     for (const name of descendants) out.line`${out.style.bold(name)}: cancelled with it`;
+    for (const name of followers) out.line`${out.style.bold(name)}: queued with it`;
   }
 }

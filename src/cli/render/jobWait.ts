@@ -40,6 +40,9 @@ export async function waitAndShowOutput(
       await (stdout.isTty ? stdout : context.stderr).write(escaped(text));
     }
   };
+  const { command } = context.shared;
+  if (command !== undefined)
+    command.hintIfInterrupted = say`${job.name} goes on; to stop it: ${wn('job cancel', [job.name])}`;
   const status = await waitForJob(context, repository, watched, warn, { onChange });
   // A batch, and `--json` with `--quiet`, print nothing but JSON, even if stderr is joined to it.
   const isOnlyJson = inBatch || (json && quiet);

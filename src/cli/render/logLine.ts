@@ -19,6 +19,8 @@ import type { TextMatch } from '../../tree/versions/textSearch.js';
 import { columnWidths, StyledText, type OutputCell, type Style } from '../output.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { truncate, visibleWidth } from '../../core/text/width.js';
+import type { CommitResult, RunResults } from '../../jobs/triggers/results.js';
+import { nonEmpty } from '../../core/collections.js';
 
 export type LogItem = (CommitHeading | CommitSummary | StrongCommitSummary) & {
   /** With `--graph`: heads of other logs that the author had received since the previous commit. */
@@ -27,6 +29,8 @@ export type LogItem = (CommitHeading | CommitSummary | StrongCommitSummary) & {
   readonly run?: { readonly commits: number; readonly text: string };
   /** For an ordinary commit without a message: what it touched. */
   readonly summary?: string;
+  /** For each trigger that watches its files, the first run that has the commit. */
+  readonly results?: readonly CommitResult[];
   readonly matches?: readonly Omit<TextMatch, 'node'>[];
   readonly files?: readonly FileDiffResult[];
   readonly stat?: readonly ChangedLineCounts[];
@@ -39,8 +43,12 @@ export function logItemOf(
   { commit, matches }: CommitLogEntry,
   style: Style,
   isForText: boolean,
+  runs?: RunResults,
 ): LogItem {
-  const found = matches && { matches: matches.map(({ path, change }) => ({ path, change })) };
+  const found = {
+    ...(matches && { matches: matches.map(({ path, change }) => ({ path, change })) }),
+    ...nonEmpty({ results: runs?.of(commit) ?? [] }),
+  };
   if ('at' in commit) return { ...strongCommitSummary(replica, commit), ...found };
   const item = { ...(isForText ? commitForText : commitSummary)(replica, commit), ...found };
   const { autosaves } = commit;
@@ -73,7 +81,8 @@ export function logRows(
       item.level === 'strong' && item.decision === undefined
         ? ` (strong${style.isPlain ? '' : ` ${item.index}`})`
         : '';
-    const marks = strong + matchesText(item, style) + voidMark(item).replace(/.+/, ' ($&)');
+    const marks =
+      strong + resultsText(item) + matchesText(item, style) + voidMark(item).replace(/.+/, ' ($&)');
     const message = cutToWidth(
       messageLine(item, style),
       Math.max(room - visibleWidth(marks), room / 2),
@@ -126,6 +135,11 @@ function messageLine(item: LogItem, style: Style): string {
   const { run, summary, part } = item;
   if (summary === undefined) return run?.text ?? subjectOf(item);
   return part === true ? `(${summary}, a part of the next)` : `(${summary})`;
+}
+
+function resultsText({ results = [] }: LogItem): string {
+  const texts = results.map(({ job, state }) => `${job} ${state}`);
+  return texts.length === 0 ? '' : `  [${texts.join(', ')}]`;
 }
 
 function matchesText({ matches }: LogItem, style: Style): string {

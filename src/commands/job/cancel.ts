@@ -12,6 +12,8 @@ export default class JobCancel extends JobControlCommand {
     'then names the jobs that this job has submitted and that haven’t ended.\n\n' +
     'wn also cancels the jobs that this job has submitted, and those that they have submitted, ' +
     'and names them.\n\n' +
+    'A cancelled trigger creates no more runs, and its present run is cancelled with it. ' +
+    'The workers cancel the jobs that have this one in --after.\n\n' +
     'This needs the consensus group.';
   static override readonly examples = ['wn job cancel nightly'];
   static override readonly result =

@@ -6,7 +6,7 @@ import {
   readOutput,
   type OutputPiece,
 } from '../../jobs/client/logs.js';
-import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
+import { findRunnableOrThrow } from '../../jobs/client/findByName.js';
 import { waitForOutput, watchJob } from '../../jobs/client/wait.js';
 import { isFinished } from '../../jobs/model/job.js';
 import { jobArgs } from '../../cli/options/jobControlCommand.js';
@@ -41,7 +41,7 @@ export default class JobLogs extends WnCommand<typeof JobLogs, OutputPiece> {
   protected async execute(): Promise<Outcome<OutputPiece> | void> {
     const repository = await this.repository();
     const { replica } = repository;
-    const watched = findJobOrThrow(replica, ownJobOrName(replica, this.args.job));
+    const watched = findRunnableOrThrow(replica, this.args.job);
     const { job } = watched;
     const { attempt: asked, follow } = this.flags;
     const attempt = asked ?? job.attempt;

@@ -19,7 +19,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   static override readonly args = jobArgs;
   static override readonly examples = ['wn job show nightly --json'];
   static override readonly result =
-    '{job, path, state, waits?, waitsFor, warning?, attempt, command, queue, priority, at?, outputPaths?, env, after, parent?, timeout?, retries, by, byName, ' +
+    '{job, path, state, waits?, waitsFor, warning?, attempt, command, queue, priority, at?, outputPaths?, on?, daily?, trustsWriters?, lastRun?, env, after, parent?, timeout?, retries, by, byName, ' +
     'worker?, lostWorkers?: [{worker, attempt}], started?, finished?, exit?, reason?, result?, question?, input?, claim?, ' +
     'steps?: [{step, call, args, started, ms?, result?, error?}], outputs: [{attempt, path}]}';
 
@@ -45,7 +45,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
     const { style } = out;
     out.line`${style.bold(job)}: ${state}`;
     const rows = [
-      ...waitsFor.map((wait) => ['waits', out.printed(wait)] as const),
+      ...waitsFor.map((wait) => [rest.on ? 'next' : 'waits', out.printed(wait)] as const),
       ...Object.entries(printTextsIn(rest, out.invocation)).filter(([, value]) => !isEmpty(value)),
       ...lostWorkers.map(
         ({ worker, attempt }) => ['lost', `the worker ${worker}, in attempt ${attempt}`] as const,

@@ -2,7 +2,7 @@
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
 import { findObstacle } from '../../jobs/client/explainWaits.js';
 import { findClearedKey, type ClearedKey } from '../../jobs/client/clearedKeys.js';
-import { DEFAULT_QUEUE, jobPath } from '../../jobs/client/load.js';
+import { jobPath } from '../../jobs/client/load.js';
 import { jobStatusByName, stateText, type JobStatus } from '../../jobs/client/control.js';
 import { packProgram } from '../../jobs/client/program.js';
 import {
@@ -17,15 +17,15 @@ import {
   submitJobFile,
   waitsForOtherJobs,
   type JobSubmission,
+  type JobSpecValue,
 } from '../../jobs/client/submit.js';
 import { checkStateOptions, stateSpecOf } from '../../jobs/client/storedState.js';
-import { JOBS_FOLDER, type JobStateSpec } from '../../jobs/model/job.js';
+import type { JobStateSpec } from '../../jobs/model/job.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { warnEvenIfQuiet } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { revisionUpTo } from '../../cli/options/revisionArgument.js';
 import { frontierNow, includesAll } from '../../repo/history/api.js';
-import { matchesPathFilter } from '../../tree/paths/names.js';
 import { fileHasUnsentChanges } from '../../app/remotes/remotes.js';
 import { jobExitStatus } from '../../jobs/client/wait.js';
 import { waitAndShowOutput } from '../../cli/render/jobWait.js';
@@ -33,13 +33,21 @@ import { isWasmPath } from '../../jobs/engine/engine.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { corrected, wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
 import { askingAboutSecrets } from '../../app/workspace/secretQuestions.js';
 import { secretFlags } from '../../cli/options/commitCommand.js';
 import { noteOwnBuild } from '../../jobs/builds/ownBuilds.js';
 import { buildToRunOn } from '../../jobs/builds/stateOfBuilds.js';
 import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
+import { DEFAULT_QUEUE } from '../../jobs/client/parseSpec.js';
+import { isTrigger, type LoadedTrigger } from '../../jobs/triggers/progress.js';
+import { triggerJobSpec } from '../../jobs/triggers/triggerSpec.js';
+import { writersWithoutExecute } from '../../jobs/triggers/status.js';
+import { isWatched } from '../../jobs/triggers/changes.js';
+import type { Replica } from '../../repo/replica.js';
+import type { CommandContext } from '../../cli/context.js';
+import { cancellingOnSignal } from '../../jobs/client/cancelOnSignal.js';
 
 interface SubmitResult extends JobStatus {
   /** False if a job with this key existed already. */
@@ -47,6 +55,8 @@ interface SubmitResult extends JobStatus {
   /** Present if that job has ended and was cleared away. */
   readonly cleared?: true;
 }
+
+const NOT_FOR_TRIGGERS = ['at', 'after', 'wait'];
 
 export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult> {
   static override readonly summary = 'Submit a command or script to workers';
@@ -62,6 +72,11 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'After exit code 0, the worker commits the files at each --output, and deletes the built files that the command has removed. It commits none, and the job fails, ' +
     'if a build of a later state is there, or if one of them is a link, is ignored, looks like a secret, or was changed by a person since that revision. ' +
     'It also fails if nothing is at an --output.\n\n' +
+    'With --on or --daily, the job is a trigger: it stays, and creates the runs NAME-1, NAME-2 and so on. A run is a job ' +
+    'with --at, whose folder has only the paths of --on, and whose outputs stay in its record. Its command gets its number in WN_RUN. ' +
+    'With --on, the first run starts at once, and another after each change of those paths. With --daily, there is one run each day, and --on only chooses its files. ' +
+    'A run waits while those paths have a conflict, or a commit whose author lacks the right execute: see wn job approve. ' +
+    'Creating a trigger needs the consensus group. To change one, cancel it, and submit it again.\n\n' +
     'A script is a JavaScript file such as release.js. Each of its steps is recorded: if its worker ' +
     'dies, another continues after the last one. wn stores the script and its imports with the ' +
     'job, so you can edit them at once.\n\n' +
@@ -74,7 +89,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'Both the submitting device and the worker’s device need the execute right: wn member set NAME --act ' +
     'write,strong,execute.\n\n' +
     'With --wait, wn sends the job, waits for it, and exits with the command’s exit code, or with ' +
-    '1 if it has none, or if the job can’t start because of a job in its --after. If you interrupt wn, the job goes on. ' +
+    '1 if it has none, or if the job can’t start because of a job in its --after. After Ctrl-C at a terminal, the job goes on. Without a terminal, SIGINT or SIGTERM cancels the job, unless it has a --key. ' +
     'wn shows the job’s output as it comes, in a pipe on stderr. With --json, --get or --quiet, a ' +
     'failure prints the last 20 lines to stderr instead.';
   static override readonly args = {
@@ -92,6 +107,21 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     }),
     at: Flags.revision({
       description: 'Run the command on the files of this revision, such as HEAD or a tag.',
+    }),
+    on: Flags.string({
+      multiple: true,
+      helpValue: 'PATH',
+      exclusive: NOT_FOR_TRIGGERS,
+      description: 'Run the command whenever this file or folder has changed.',
+    }),
+    daily: Flags.string({
+      helpValue: 'HH:MM',
+      exclusive: NOT_FOR_TRIGGERS,
+      description: 'Run the command each day at this time, in this machine’s time zone.',
+    }),
+    'trust-writers': Flags.boolean({
+      description:
+        'Run the commits of all writers without an approval. Each writer can then run code on the workers.',
     }),
     output: Flags.string({
       multiple: true,
@@ -142,11 +172,12 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
   static override readonly examples = [
     'wn job submit --at HEAD -- make test',
     'wn job submit --at HEAD --output dist -- make dist',
-    'wn job submit --name nightly -- ./nightly.sh',
+    'wn job submit --name ci --on src --on Makefile -- make test',
+    'wn job submit --name nightly --daily 03:00 -- ./nightly.sh',
     'wn job submit release.js --input version=1.4',
     'wn job submit resize.wasm photo.jpg',
     'wn job submit --wait --retries 2 --timeout 10m -- ./deploy.sh staging',
-    'wn job submit --key nightly-2026-11-20 --queue builds -- ./nightly.sh',
+    'wn job submit --key report-2026-11 --queue builds -- ./report.sh',
   ];
   static override readonly result =
     '{job, path, state, waits?, attempt, command, queue, priority, created, cleared?}';
@@ -161,13 +192,14 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const { key, wait } = this.flags;
     const name = this.flags.name ?? key ?? randomJobName(replica, command);
     const state = await this.stateSpec(repository);
+    const trigger = await this.triggerSpec(repository, command);
     const created = await askingAboutSecrets(
       this.context,
       this.flags.force,
       async (takesSecrets) => {
         const work =
           script === undefined
-            ? { run: commandJobSpec(replica, command, this.flags, state), program: null }
+            ? { run: trigger ?? commandJobSpec(replica, command, this.flags, state), program: null }
             : await this.packed(repository, takesSecrets);
         const job = { name, isKey: key !== undefined, timeoutMs: STRONG_TIMEOUT_MS, takesSecrets };
         return submitJobFile(this.context, repository, { ...job, ...work });
@@ -180,6 +212,10 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const shown = (): SubmitResult => {
       return { ...jobStatusByName(replica, found, this.context.clock.wallMs()), created };
     };
+    if (isTrigger(found)) {
+      if (created) await this.explainApprovals(replica, found);
+      return shown();
+    }
     if (!wait) {
       const obstacle = findObstacle(replica, found);
       if (obstacle !== null) await this.notice(`${name} can’t start: ${obstacle.text}`);
@@ -189,13 +225,60 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     }
     await this.notice(shown().path);
     const isValueAsked = this.flags.get !== undefined;
-    const { exit, message } = await waitAndShowOutput(
-      this.context,
-      repository,
-      found,
-      isValueAsked,
-    );
+    const waitIn = (context: CommandContext) =>
+      waitAndShowOutput(context, repository, found, isValueAsked);
+    // Another caller may be waiting for a job with a key.
+    const endsWithCaller = key === undefined && !this.context.canAsk;
+    const { exit, message } = await (endsWithCaller
+      ? cancellingOnSignal(this.context, repository, found, waitIn)
+      : waitIn(this.context));
     return new ResultWithExitCode(shown(), exit, message, 'failed');
+  }
+
+  private get isTrigger(): boolean {
+    return (this.flags.on ?? this.flags.daily) !== undefined;
+  }
+
+  private async triggerSpec(
+    repository: Repository,
+    command: readonly string[],
+  ): Promise<JobSpecValue | null> {
+    if (!this.isTrigger) return null;
+    const { on, daily, output = [], 'trust-writers': trustsWriters = false } = this.flags;
+    await repository.flush();
+    // A mistyped path would never change.
+    const paths = on?.flatMap((path) => repository.existing([path]) ?? ['']) ?? [''];
+    await this.warnOfUncommitted(repository, paths, 'the runs won’t get');
+    const options = {
+      paths,
+      daily,
+      trustsWriters,
+      output: output.map((path) => repository.newPath(path)),
+    };
+    return triggerJobSpec(repository.replica, command, options, this.flags);
+  }
+
+  private async explainApprovals(replica: Replica, found: LoadedTrigger): Promise<void> {
+    const writers = found.job.trigger.trustsWriters ? [] : writersWithoutExecute(replica, found);
+    if (writers.length === 0) return;
+    await this.notice(
+      `after a commit by ${firstFew(writers)}, the next run waits for an approval; a trigger with --trust-writers wouldn’t wait`,
+    );
+  }
+
+  private async warnOfUncommitted(
+    { own }: Repository,
+    paths: readonly string[],
+    lack: string,
+  ): Promise<void> {
+    const changed = (await own.status()).changes
+      .map(({ path }) => path)
+      .filter((path) => isWatched(path, paths));
+    if (changed.length > 0)
+      await warnEvenIfQuiet(
+        this.context,
+        `warning: ${lack} your uncommitted changes: ${firstFew(changed)}`,
+      );
   }
 
   private async packed(
@@ -222,7 +305,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
   private async stateSpec(repository: Repository): Promise<JobStateSpec | null> {
     const { at, output = [] } = this.flags;
     if (at === undefined) return null;
-    const { replica, own } = repository;
+    const { replica } = repository;
     await repository.flush();
     const revision = await revisionUpTo(this.context, replica, at);
     const paths = output.map((path) => repository.newPath(path));
@@ -236,13 +319,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       return { ...ofBuild!, output: paths };
     }
     const isPresent = !revision.tag && includesAll(revision.frontier, frontierNow(replica.history));
-    const changed = (isPresent ? (await own.status()).changes : [])
-      .map(({ path }) => path)
-      .filter((path) => !matchesPathFilter(path, [JOBS_FOLDER]));
-    if (changed.length > 0) {
-      const text = `warning: the job won’t get your uncommitted changes: ${firstFew(changed)}`;
-      await warnEvenIfQuiet(this.context, text);
-    }
+    if (isPresent) await this.warnOfUncommitted(repository, [''], 'the job won’t get');
     return spec;
   }
 
@@ -263,7 +340,9 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const [script, ...words] = this.args.program ?? [];
     if (script === undefined) checkCommand(command);
     else checkScriptPath(script);
-    const [hasState, hasOutput] = [this.flags.at !== undefined, this.flags.output !== undefined];
+    this.checkTriggerFlags(script !== undefined);
+    const hasState = this.flags.at !== undefined || this.isTrigger;
+    const hasOutput = this.flags.output !== undefined;
     checkStateOptions({ hasState, hasOutput, isScript: script !== undefined }, [
       '--at',
       '--output',
@@ -287,11 +366,30 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     }
   }
 
+  private checkTriggerFlags(isScript: boolean): void {
+    const { name, key, 'trust-writers': trustsWriters } = this.flags;
+    const refuse = (message: string, hint: UserText): never => {
+      throw new WnError('usage', message, { safe: 'nothing was submitted', hint });
+    };
+    if (trustsWriters && !this.isTrigger)
+      refuse('--trust-writers is for triggers', 'add --on PATH or --daily HH:MM');
+    if (this.isTrigger && isScript)
+      refuse(
+        'a trigger runs a command, because a script would see files that nobody has approved',
+        'write the command after --',
+      );
+    if (this.isTrigger && (name ?? key) === undefined)
+      refuse(
+        'a trigger needs a name for its runs',
+        say`such as: ${corrected('job submit', { flags: { name: this.flags.daily ? 'nightly' : 'ci' } })}`,
+      );
+  }
+
   protected render(result: SubmitResult, out: TextOutput): void {
     const { path, state, created, cleared } = result;
     const known = created
       ? ''
       : ` (it was there already${cleared ? ', and was cleared away' : ''})`;
-    out.line`${out.style.bold(path)}: ${created ? state : stateText(result)}${known}`;
+    out.line`${out.style.bold(path)}: ${created && !this.isTrigger ? state : stateText(result)}${known}`;
   }
 }

@@ -7,7 +7,7 @@ import { EXIT, hasCode } from '../../core/errors.js';
 import { joinTexts } from '../../core/phrase.js';
 import { findClearedKey, type ClearedKey } from '../../jobs/client/clearedKeys.js';
 import { fetchJobResults } from '../../jobs/client/fetchResults.js';
-import { findJobOrThrow, ownJobOrName, shownJob } from '../../jobs/client/findByName.js';
+import { findJobOrThrow, shownJob, findRunnableOrThrow } from '../../jobs/client/findByName.js';
 import { jobPath, type LoadedJob } from '../../jobs/client/load.js';
 import { jobExitStatus, type JobExitStatus } from '../../jobs/client/wait.js';
 import { isFinished, type Job, type JobState } from '../../jobs/model/job.js';
@@ -48,8 +48,7 @@ export default class JobWait extends WnCommand<typeof JobWait, EndedJobs> {
     // A mistyped name must not show only after the other jobs have run.
     const jobs = new Map<string, LoadedJob | ClearedKey>();
     for (const typed of [this.args.jobs].flat()) {
-      const found =
-        findClearedKey(replica, typed) ?? findJobOrThrow(replica, ownJobOrName(replica, typed));
+      const found = findClearedKey(replica, typed) ?? findRunnableOrThrow(replica, typed);
       if (failure !== null && isFinished('job' in found ? found.job : found)) throw failure;
       jobs.set('job' in found ? found.job.name : typed, found);
     }

@@ -57,6 +57,7 @@ export interface Signatures {
   'init': { args: [(Word | undefined)?]; switches: 'no-recovery-key' | 'tasks' | 'sandbox' | 'here' | 'yes' | 'y' | 'fresh'; options: 'name' | 'recovery-key' };
   'invite': { args: []; switches: never; options: 'act' | 'path' | 'expires' | 'via' | 'out' | 'name' };
   'job answer': { args: [Word, Word]; switches: 'force'; options: never };
+  'job approve': { args: [Word, Word, ...Word[]]; switches: never; options: 'timeout' };
   'job cancel': { args: [Word]; switches: never; options: 'timeout' };
   'job list': { args: []; switches: never; options: 'state' | 'limit' | 'n' | 'after' };
   'job logs': { args: [Word]; switches: 'follow' | 'f'; options: 'attempt' };
@@ -64,7 +65,7 @@ export interface Signatures {
   'job replay': { args: [Word, (Word | undefined)?]; switches: never; options: never };
   'job retry': { args: [Word]; switches: 'wait'; options: 'timeout' };
   'job show': { args: [Word]; switches: never; options: never };
-  'job submit': { args: [...Word[]]; switches: 'force' | 'wait'; options: 'input' | 'at' | 'output' | 'name' | 'key' | 'queue' | 'priority' | 'after' | 'timeout' | 'retries' | 'env' };
+  'job submit': { args: [...Word[]]; switches: 'trust-writers' | 'force' | 'wait'; options: 'input' | 'at' | 'on' | 'daily' | 'output' | 'name' | 'key' | 'queue' | 'priority' | 'after' | 'timeout' | 'retries' | 'env' };
   'job wait': { args: [Word, ...Word[]]; switches: never; options: never };
   'join': { args: [(Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?]; switches: 'fresh' | 'no-lan'; options: 'via' | 'as' | 'serve-command' | 'without' | 'config' | 'relay' };
   'leave': { args: []; switches: 'force' | 'dry-run'; options: never };

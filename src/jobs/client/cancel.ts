@@ -11,6 +11,7 @@ import { changeWithRetries } from './control.js';
 import type { JobRef } from './findByName.js';
 import { findJob, loadJobs, type LoadedJob } from './load.js';
 import { changeWithoutClaim } from './transitions.js';
+import { isStoppedByFailure } from './stoppedJobs.js';
 
 /** The most jobs that one request cancels. */
 const JOBS_PER_REQUEST = 64;
@@ -31,9 +32,12 @@ export async function cancelJob(
   timeoutMs = STRONG_TIMEOUT_MS,
 ): Promise<CancelledJob> {
   let wake: Job['wake'] = null;
-  const found = await changeWithRetries(group, ref, timeoutMs, ({ job }, nowMs) => {
+  const found = await changeWithRetries(group, ref, timeoutMs, (current, nowMs) => {
+    const { job } = current;
     wake = job.wake;
-    if (needsCancel(job)) return changesForCancel(job, nowMs);
+    // A job that a failure has ended would otherwise come back with the retry of that failure.
+    if (needsCancel(job) || isStoppedByFailure(group.repository.replica, current))
+      return changesForCancel(job, nowMs);
     if (job.state === 'cancelled' || job.state === 'cancelling') return null;
     throw hasEndedError(job, openDescendants(group.repository.replica, job));
   });

@@ -26,6 +26,7 @@ import { registerWriteOp } from '../../tree/fields/fieldOps.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { queueStoppedJobs } from './stoppedJobs.js';
 
 export interface JobStatus {
   readonly job: string;
@@ -97,6 +98,11 @@ function checkSubmission(replica: Replica, found: LoadedJob): void {
   });
 }
 
+export interface RetriedJob extends LoadedJob {
+  /** The names of the jobs that its failure had cancelled, and that wait for it again. */
+  readonly followers: readonly string[];
+}
+
 /**
  * Throws `denied` without the `execute` right or if workers would still refuse the job, and
  * `conflict` if the job is waiting or running. `check` may throw further refusals.
@@ -106,20 +112,25 @@ export async function queueAgain(
   ref: JobRef,
   timeoutMs: number,
   check: (found: LoadedJob) => void,
-): Promise<LoadedJob> {
+): Promise<RetriedJob> {
   const { replica } = group.repository;
   checkExecuteRight(replica);
-  return changeWithRetries(group, ref, timeoutMs, (found) => {
+  let hadFailed = false;
+  const queued = await changeWithRetries(group, ref, timeoutMs, (found) => {
     const { job, refusal } = found;
+    hadFailed = job.state !== 'succeeded' && job.trigger === null;
     checkSubmission(replica, found);
     if (isFinished(job)) check(found);
     if (refusal !== null && !job.claimed) return changesForRefusedRetry(job);
-    if (isFinished(job) || hasLostWorker(job)) return changesForRetry();
+    if (isFinished(job) || hasLostWorker(job)) return changesForRetry(job);
     throw new WnError('conflict', `${job.name} has not ended: ${job.state}`, {
       safe: 'nothing was changed',
       hint: say`end it first: ${wn('job cancel', [job.name])}`,
     });
   });
+  const followers = hadFailed ? await queueStoppedJobs(group, queued, timeoutMs) : [];
+  if (followers.length > 0) await group.updateFiles();
+  return { ...queued, followers };
 }
 
 const TRIES_MAX = 5;

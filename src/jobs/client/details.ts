@@ -1,5 +1,11 @@
 /** A job in all detail, as `wn job show` shows it. */
-import { childJobName, isFinished, type Job, type JobSpec } from '../model/job.js';
+import {
+  childJobName,
+  isFinished,
+  type Job,
+  type JobSpec,
+  type TriggerSpec,
+} from '../model/job.js';
 import type { WaitReason } from '../model/scheduling.js';
 import { deviceIdAndName } from '../../app/results/authorship.js';
 import { claimAndOwnedFields, type ClaimAndOwnedFields } from '../../app/results/worknode.js';
@@ -14,6 +20,8 @@ import { readJobField, submitterOf } from './load.js';
 import { jobStatusByName, type JobStatus } from './control.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { isTrigger } from '../triggers/progress.js';
+import { triggerStatus } from '../triggers/status.js';
 
 export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> {
   readonly after: readonly string[];
@@ -27,6 +35,11 @@ export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> 
   /** The revision whose files the command gets, and the paths whose changes are committed. */
   readonly at?: string;
   readonly outputPaths?: readonly string[];
+  /** Only for a trigger. `daily` is a time and a zone. */
+  readonly on?: readonly string[];
+  readonly daily?: string;
+  readonly trustsWriters?: boolean;
+  readonly lastRun?: string;
   /** The device that wrote the job's command. */
   readonly by: string;
   readonly byName: string | null;
@@ -75,13 +88,20 @@ export async function jobDetails(
   // The job may have ended meanwhile, so its result must be as new as its status.
   const fields = RESULT_FIELDS.map((key) => [key, readJobField(replica, node, key)] as const);
   const waits = new WaitExplainer(replica, nowMs).all(found, waitsOfRunningScript(job, steps));
+  const ofTrigger = isTrigger(found) ? await triggerStatus(replica, found) : null;
   const isDue = waits.length === 0 && !job.claimed && !isFinished(job);
   // The group ends a claim only when somebody asks it, which may be long after the last worker died.
   const isOverdue = claim !== undefined && Date.parse(claim.until) < nowMs && !isFinished(job);
   const worker = readJobField(replica, node, 'worker');
   return {
     ...jobStatusByName(replica, found, nowMs),
-    waitsFor: isDue ? [say`for a worker: ${workerCommandFor(job)}`] : waits,
+    waitsFor: ofTrigger
+      ? [ofTrigger.next]
+      : isDue
+        ? [say`for a worker: ${workerCommandFor(job)}`]
+        : waits,
+    ...(job.trigger !== null && triggerDetails(job.trigger)),
+    ...(ofTrigger?.lastRun && { lastRun: ofTrigger.lastRun.job }),
     ...(job.state === 'succeeded' &&
       refusal !== null && { warning: `jobs that wait for this one won’t start: ${refusal}` }),
     ...(isOverdue &&
@@ -105,6 +125,16 @@ export async function jobDetails(
       const path = storedOutputPath(replica, job, attempt);
       return path === null ? [] : { attempt, path };
     }),
+  };
+}
+
+function triggerDetails({ paths, daily, trustsWriters, output }: TriggerSpec): Partial<JobDetails> {
+  const on = paths.map((path) => path || '.');
+  return {
+    on,
+    ...(daily && { daily: `${daily.time} ${daily.zone}` }),
+    trustsWriters,
+    outputPaths: output,
   };
 }
 

@@ -1,18 +1,18 @@
 /**
  * Says in words what a job waits for, and why it can't go on if that will never happen by itself.
- * Such a job doesn't end: it starts once a user retries the job that is in its way.
  */
 import { orNull } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { parseId } from '../../core/model/ids.js';
-import { hasLostWorker, isFinished, type Job } from '../model/job.js';
+import { hasLostWorker, isFinished, type Job, failureText } from '../model/job.js';
 import { JOB_DUE_MS_MAX } from '../model/limits.js';
-import { waitReasons, type WaitReason } from '../model/scheduling.js';
+import { waitReasons, type WaitReason, triggerWaitText } from '../model/scheduling.js';
 import { wn } from '../../core/hints/commandLine.js';
 import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { shownJob } from './findByName.js';
-import { DEFAULT_QUEUE, findJob, runnableJob, whyMisplaced, type LoadedJob } from './load.js';
+import { findJob, runnableJob, whyMisplaced, type LoadedJob } from './load.js';
+import { DEFAULT_QUEUE } from './parseSpec.js';
 
 /** A summary names this many waits, and counts the others. */
 const SUMMARY_WAITS_MAX = 3;
@@ -141,8 +141,7 @@ export class WaitExplainer {
       return { text, isCertain: true };
     }
     if (isFinished(other.job) && other.job.state !== 'succeeded') {
-      const how = other.job.state === 'failed' ? 'has failed' : `was ${other.job.state}`;
-      return { text: `${name} ${how}`, isCertain: true };
+      return { text: failureText(other.job), isCertain: true };
     }
     if (other.refusal === null) return null;
     const isCertain = whyMisplaced(this.replica, other.node) !== null;
@@ -165,6 +164,8 @@ function waitText(wait: Exclude<WaitReason, { readonly for: 'worker' }>): string
       return `for ${wait.name} to end`;
     case 'answer':
       return `for an answer: ${wait.question}`;
+    case 'trigger':
+      return triggerWaitText(wait.trigger);
     case 'files':
       return `for a file: ${wait.query}`;
   }

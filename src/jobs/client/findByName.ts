@@ -10,6 +10,7 @@ import { findClearedKey } from './clearedKeys.js';
 import { findJob, JOB_EXTENSION, jobAt, submitterOf, type LoadedJob } from './load.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { lastRunNumber, runsDownFrom } from '../../tree/history/triggerRuns.js';
 
 /** A name, or a job that was read before. Such a job is followed even if another one takes its name. */
 export type JobRef = string | LoadedJob;
@@ -62,6 +63,20 @@ export function findJobOrThrow(replica: Replica, ref: JobRef): LoadedJob {
   throw new WnError('not_found', message, {
     safe: 'nothing was changed',
     hint: say`see all jobs: ${wn('job list')}`,
+  });
+}
+
+/** For a command that needs a job's end or its output, which a trigger doesn't have. Throws `usage` for one. */
+export function findRunnableOrThrow(replica: Replica, typed: string): LoadedJob {
+  const found = findJobOrThrow(replica, ownJobOrName(replica, typed));
+  const { name, trigger } = found.job;
+  if (trigger === null) return found;
+  const [last] = runsDownFrom(replica, name, lastRunNumber(replica, found.node));
+  throw new WnError('usage', `${name} is a trigger, so only its runs have a result`, {
+    safe: 'nothing was changed',
+    hint: last
+      ? `name one of them, such as the last: ${last.name}`
+      : say`it has no run here yet; to see why: ${wn('job show', [name])}`,
   });
 }
 

@@ -6,7 +6,7 @@
 import { basename } from 'node:path';
 import { capPermits } from '../../caps/verdict.js';
 import { hlcMs, stampLog, stampTime } from '../../core/model/hlc.js';
-import { showId, type DeviceId, type NodeId } from '../../core/model/ids.js';
+import { showId, type DeviceId, type NodeId, parseId } from '../../core/model/ids.js';
 import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
 import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
@@ -17,26 +17,36 @@ import {
   JOB_STATES,
   type JobRunState,
   type Job,
-  type JobScriptSpec,
   type JobSpec,
   type JobState,
-  type JobStateSpec,
   type WakeCondition,
+  type FailedPredecessor,
 } from '../model/job.js';
 import { commitOfStamp } from '../../repo/history/api.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { STRONG_LOG_ID, type StrongField } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
+import { parseDate } from '../../tree/fields/dates.js';
 import { toFieldValue, isList, isMap, toJson, type FieldValue } from '../../tree/fields/field.js';
 import { deviceNameOrShortKey, deviceIdAndName } from '../../app/results/authorship.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
+import {
+  isCount,
+  isStringList,
+  isStringMap,
+  NO_SPEC,
+  parseSpec,
+  type FieldReader,
+} from './parseSpec.js';
+import { orNull } from '../../core/errors.js';
 
 /** Limits the search for output files: a member could write any number of attempts into a job. */
 const JOB_ATTEMPTS_MAX = 100_000;
 export const JOB_EXTENSION = '.md';
-export const DEFAULT_QUEUE = 'default';
+
+/** Anchors send this sentence to their workers, which compare it. */
+export const NOT_UNDERSTOOD = 'it can’t be understood';
 
 export const PROGRESS_FIELDS = [
   'state',
@@ -142,8 +152,9 @@ export function jobAt(
     wake,
     woken: wake !== null && isWoken(replica, node, course, wake),
     isOrphaned: isOrphaned(replica, node, spec?.parent ?? null, course),
+    failedBefore: course.state === 'queued' ? failedPredecessor(replica, spec?.after ?? {}) : null,
   };
-  const refusal = spec === null ? 'it can’t be understood' : whyNotRunnable(replica, node);
+  const refusal = spec === null ? NOT_UNDERSTOOD : whyNotRunnable(replica, node, job);
   return {
     node,
     path,
@@ -182,6 +193,7 @@ export function jobFromFields(
     wake,
     woken: false,
     isOrphaned: false,
+    failedBefore: null,
   };
 }
 
@@ -199,6 +211,18 @@ function isOrphaned(
   return readJobField(replica, node, 'finished') === null;
 }
 
+/** Only the group's word counts, because any writer can edit the file of a job that hasn't started. */
+export function failedPredecessor(replica: Replica, after: Job['after']): FailedPredecessor | null {
+  for (const [name, id] of Object.entries(after)) {
+    const node = replica.view.entry(jobPath(name))?.node;
+    const at = node === undefined || showId(node) !== id ? null : decidedAt(replica, node);
+    if (at === null) continue;
+    const state = parseState(readJobField(replica, node!, 'state'));
+    if (isFinished({ state }) && state !== 'succeeded') return { name, state, decidedAt: at };
+  }
+  return null;
+}
+
 function decidedAt(replica: Replica, node: NodeId): number | null {
   const state = decidedField(replica, node, 'state');
   return state?.released === null ? state.index : null;
@@ -209,7 +233,11 @@ export function hasJobStateChanged(replica: Replica, found: LoadedJob): boolean 
   return decidedAt(replica, found.node) !== found.decidedAt;
 }
 
-function decidedField({ view }: Replica, node: NodeId, key: string): StrongField | undefined {
+export function decidedField(
+  { view }: Replica,
+  node: NodeId,
+  key: string,
+): StrongField | undefined {
   return view.record(node).strong?.fields.get(pathKey([key]));
 }
 
@@ -219,10 +247,26 @@ export function readJobField({ view }: Replica, node: NodeId, key: string): Fiel
   return value === undefined ? null : toFieldValue(value);
 }
 
-/** The device that wrote the job's command. */
-export function submitterOf(replica: Replica, node: NodeId): DeviceId | null {
+/** The device that wrote the job's command. For a run, that is the owner of its trigger. */
+export function submitterOf(replica: Replica, job: NodeId): DeviceId | null {
+  const spec = readJobField(replica, job, JOB_SPEC_FIELD);
+  const node = triggerOfRun((isMap(spec) && parseSpec(spec)) || NO_SPEC) ?? job;
   const run = shownFieldAt(replica.view.record(node).fields, [JOB_SPEC_FIELD]);
   return run === undefined ? null : writerOf(replica, node, run);
+}
+
+function triggerOfRun({ runNumber, parent }: JobSpec): NodeId | null {
+  return runNumber === null ? null : orNull(() => parseId(parent?.id ?? ''));
+}
+
+/** A field that the group has from a device which could execute then, and wasn't revoked since. */
+export function trustedField(replica: Replica, node: NodeId, key: string): FieldValue {
+  const field = decidedField(replica, node, key);
+  if (field?.released !== null) return null;
+  const written = { author: field.author, timeMs: hlcMs(stampTime(field.at)) };
+  return entryAuthorHadExecuteRight(replica, node, written)
+    ? readJobField(replica, node, key)
+    : null;
 }
 
 function parseWakeCondition(value: FieldReader, job: Pick<Job, 'name' | 'attempt'>): WakeCondition {
@@ -282,73 +326,6 @@ export function answerToCurrentQuestion(replica: Replica, node: NodeId): unknown
   return value === '' ? null : value;
 }
 
-const NO_SPEC: JobSpec = {
-  command: [],
-  script: null,
-  at: null,
-  env: {},
-  queue: DEFAULT_QUEUE,
-  priority: 0,
-  after: {},
-  parent: null,
-  timeoutMs: null,
-  retries: 0,
-};
-
-type FieldReader = (key: string) => FieldValue;
-
-/**
- * Parses the field `run`. Returns null for anything that `wn job submit` wouldn't write, since a
- * guess could run the wrong command.
- */
-function parseSpec(run: ReadonlyMap<string, FieldValue>): JobSpec | null {
-  const value: FieldReader = (key) => run.get(key) ?? null;
-  const [script, at] = [parseScript(value), parseStateSpec(value)];
-  if (at === null ? run.has('exec') || run.has('execAfter') : script !== null) return null;
-  const words = at === null ? value('command') : (value('exec') ?? value('execAfter'));
-  const [command, env, after] = [
-    script === null ? words : [script.name],
-    value('env') ?? new Map(),
-    value('after') ?? new Map(),
-  ];
-  const [queue, priority] = [value('queue') ?? DEFAULT_QUEUE, value('priority') ?? 0];
-  const [timeout, retries] = [value('timeout'), value('retries') ?? 0];
-  const timeoutMs = typeof timeout === 'string' ? parseRelativeTimeMs(timeout) : null;
-  if (!isStringList(command) || command.length === 0 || typeof queue !== 'string') return null;
-  if (!isStringMap(env) || !isStringMap(after)) return null;
-  if (typeof priority !== 'number' || !isCount(retries)) return null;
-  if (timeout !== null && timeoutMs === null) return null;
-  const tables = { env: Object.fromEntries(env), after: Object.fromEntries(after) };
-  return {
-    command,
-    script,
-    at,
-    ...tables,
-    parent: parseParent(value('parent')),
-    queue,
-    priority,
-    timeoutMs,
-    retries,
-  };
-}
-
-function parseParent(value: FieldValue): JobSpec['parent'] {
-  const [first] = isStringMap(value) ? value : [];
-  return first === undefined ? null : { name: first[0], id: first[1] };
-}
-
-function parseScript(value: FieldReader): JobScriptSpec | null {
-  const [name, program] = [value('script'), value('program')];
-  if (typeof name !== 'string' || typeof program !== 'string') return null;
-  return { name, program, input: toJson(value('input')) };
-}
-
-function parseStateSpec(value: FieldReader): JobStateSpec | null {
-  const [revision, state, output] = [value('at'), value('state'), value('output') ?? []];
-  if (typeof revision !== 'string' || typeof state !== 'string') return null;
-  return isStringList(output) ? { revision, state, output } : null;
-}
-
 function parseProgress(value: FieldReader): JobRunState {
   const count = (key: string): number => {
     const stored = value(key);
@@ -368,27 +345,17 @@ function parseState(value: FieldValue): JobState {
   return JOB_STATES.find((state) => state === value) ?? 'queued';
 }
 
-function isStringList(value: FieldValue): value is readonly string[] {
-  return isList(value) && value.every((word) => typeof word === 'string');
-}
-
-function isStringMap(value: FieldValue): value is ReadonlyMap<string, string> {
-  return isMap(value) && isStringList([...value.values()]);
-}
-
-function isCount(value: FieldValue): value is number {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
-}
-
 /**
  * Returns the reason why no worker may run the job, or null. The submitter must have the `execute`
  * right now. A worker that wrote the job's progress needed it only at that time, so its right may
- * have expired since, but must not have been revoked.
+ * have expired since, but must not have been revoked. The same holds for the worker that has created
+ * a run. A trigger goes on without such a worker's fields (`triggers/progress.ts`).
  */
 function whyNotRunnable(
   replica: Replica,
   node: NodeId,
-  progressFields: readonly string[] = PROGRESS_FIELDS,
+  spec: JobSpec,
+  progressFields: readonly string[] = spec.trigger === null ? PROGRESS_FIELDS : ['state'],
 ): string | null {
   const misplaced = whyMisplaced(replica, node);
   if (misplaced !== null) return misplaced;
@@ -408,8 +375,11 @@ function whyNotRunnable(
     const who = writer === null ? 'somebody unknown' : deviceNameOrShortKey(device, deviceName);
     return `its ${key} was written by ${who}, who has no right to execute there`;
   };
+  const trigger = triggerOfRun(spec);
+  const ofTrigger = trigger && whyNotRunnable(replica, trigger, NO_SPEC, []);
+  if (ofTrigger !== null) return `workers refuse its trigger: ${ofTrigger}`;
   const refusal =
-    check(JOB_SPEC_FIELD, replica.ports.clock.wallMs()) ??
+    check(JOB_SPEC_FIELD, trigger === null ? replica.ports.clock.wallMs() : undefined) ??
     (isRunFieldOriginal(replica, node) ? null : 'its run field was changed after it was submitted');
   return progressFields.reduce((found, key) => found ?? check(key), refusal);
 }
@@ -427,7 +397,9 @@ export function whyMisplaced(replica: Replica, node: NodeId): string | null {
 
 /** The part of a job's refusal that no retry removes, because it concerns the submission. */
 export function whySubmissionIsRefused(replica: Replica, found: LoadedJob): string | null {
-  return found.job.command.length === 0 ? found.refusal : whyNotRunnable(replica, found.node, []);
+  return found.job.command.length === 0
+    ? found.refusal
+    : whyNotRunnable(replica, found.node, found.job, []);
 }
 
 /**

@@ -33,14 +33,16 @@ import {
 } from './program.js';
 import { hasOutputs, predecessorsOf } from './predecessors.js';
 import { clearedJobOf, findClearedKey } from './clearedKeys.js';
-import { findJobOrThrow, ownJobOrName, programWord } from './findByName.js';
+import { programWord, findRunnableOrThrow } from './findByName.js';
 import { findJob, jobPath } from './load.js';
-import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
+import { JOB_SPEC_FIELD, TRIGGER_KEY } from '../../core/model/jobFiles.js';
 import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 import { asTyped, corrected, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
+import { deleteCancelledTrigger, registerTrigger } from '../triggers/register.js';
+import type { StrongDraft } from '../../tree/commit/strongDraft.js';
 
 /** The value of the field `run`, with only those settings that the submitter gave. */
 export type JobSpecValue = ReadonlyMap<string, Value>;
@@ -180,7 +182,7 @@ function refuseClearedBuilds(replica: Replica, { key, after = [] }: JobSubmitFla
 }
 
 /** The given flags alone, without defaults. */
-function givenSettings(
+export function givenSettings(
   replica: Replica,
   flags: JobSubmitFlags,
 ): readonly (readonly [string, Value])[] {
@@ -215,7 +217,7 @@ export function dependenciesOf(replica: Replica, { after = [] }: JobSubmitFlags)
 /** The name and id of a job in `--after`. Nothing for a key whose job succeeded and was cleared. */
 function dependency(replica: Replica, name: string): readonly (readonly [string, string])[] {
   if (findClearedKey(replica, name)?.state === 'succeeded') return [];
-  const { job } = findJobOrThrow(replica, ownJobOrName(replica, name));
+  const { job } = findRunnableOrThrow(replica, name);
   return [[job.name, job.id]];
 }
 
@@ -238,7 +240,7 @@ export async function submitJobFile(
   repository: Repository,
   submission: JobSubmission,
 ): Promise<boolean> {
-  if (!submission.isKey) {
+  if (!submission.isKey && !submission.run.has(TRIGGER_KEY)) {
     await submitJobsInOneCommit(context, repository, [submission]);
     return true;
   }
@@ -281,7 +283,7 @@ async function commitJobs(
       // In the order in which workers take them, so that one worker needs each part only once.
       for (const [at, submission] of stored.sort((a, b) => (a.name < b.name ? -1 : 1)).entries()) {
         if (at % JOBS_PER_PART === 0) draft.endPart();
-        folder = addJobFile(replica, draft, folder, submission);
+        ({ folder } = addJobFile(replica, draft, folder, submission));
       }
     },
     { skipsCheck: true },
@@ -294,7 +296,8 @@ function withDefaultParent(
   { replica }: Repository,
   submission: JobSubmission,
 ): JobSubmission {
-  const name = env['WN_JOB'];
+  // A trigger outlives the job that has created it.
+  const name = submission.run.has(TRIGGER_KEY) ? undefined : env['WN_JOB'];
   const parent =
     submission.parent ?? (name === undefined ? undefined : findJob(replica, name)?.job);
   return parent === undefined || isFinished(parent) ? submission : { ...submission, parent };
@@ -370,12 +373,23 @@ async function submitByGroup(
           throw new WnError('exists', 'the key was used');
         const folders = replica.view.entry(JOBS_FOLDER)?.united ?? [];
         const ours = folders.find((node) => replica.view.record(node).strong?.created != null);
-        addJobFile(replica, draft, ours, submission);
+        if (!submission.run.has(TRIGGER_KEY))
+          return void addJobFile(replica, draft, ours, submission);
+        const replaced = submission.isKey
+          ? null
+          : deleteCancelledTrigger(replica, draft, submission.name);
+        const added = addJobFile(replica, draft, ours, submission, replaced);
+        registerTrigger(
+          replica,
+          draft as StrongDraft,
+          { ...added, name: submission.name },
+          replaced,
+        );
       });
       return true;
     } catch (error) {
       const { code } = rethrowIfBug(error);
-      if (code === 'exists') return false;
+      if (code === 'exists' && submission.isKey) return false;
       // Somebody else made the job or the folder at the same time.
       if (code !== 'conflict' || tries === TRIES_MAX) throw error;
     }
@@ -383,7 +397,7 @@ async function submitByGroup(
 }
 
 /**
- * Adds the job's file to the draft, and returns its folder. Throws `exists` if the name is taken.
+ * Adds the job's file to the draft, and returns it with its folder. Throws `exists` unless the name is free or `replaced` has it.
  * The check is part of the change, so that no other process can take the name in between.
  */
 function addJobFile(
@@ -391,9 +405,10 @@ function addJobFile(
   draft: OpSink,
   known: NodeId | undefined,
   { name, run, program, blobs, parent, takesSecrets }: StoredSubmission,
-): NodeId {
+  replaced: NodeId | null = null,
+): { readonly folder: NodeId; readonly node: NodeId } {
   draft.takesSecrets = takesSecrets;
-  if (replica.view.entry(jobPath(name)) !== null) {
+  if ((replica.view.entry(jobPath(name))?.node ?? replaced) !== replaced) {
     throw new WnError('exists', `there is a job called ${name}`, {
       safe: 'nothing was submitted',
       hint:
@@ -412,7 +427,7 @@ function addJobFile(
   const node = draft.create(folder, `${name}.md`, 'file');
   const fields: readonly (readonly [string | number, Value])[] = [
     ['type', 'job'],
-    ['state', 'queued'],
+    ['state', run.has(TRIGGER_KEY) ? 'waiting' : 'queued'],
     [JOB_SPEC_FIELD, parent === undefined ? run : withParent(run, parent)],
     ...(program === null ? [] : [[ATTRIBUTE.program, program.bytes] as const]),
   ];
@@ -425,5 +440,5 @@ function addJobFile(
     draft.add(registerWriteOp(replica, file, [ATTRIBUTE.body], body, undefined));
     draft.add(registerWriteOp(replica, file, [ATTRIBUTE.format], 'whole', undefined));
   }
-  return folder;
+  return { folder, node };
 }

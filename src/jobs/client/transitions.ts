@@ -4,7 +4,7 @@
  * refuses that request if the worker's claim has ended.
  */
 import { WnError } from '../../core/errors.js';
-import type { NodeId } from '../../core/model/ids.js';
+import { parseId, type NodeId } from '../../core/model/ids.js';
 import type { FieldPath } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import type { Action, Expectation } from '../../consensus/strong/types.js';
@@ -103,9 +103,14 @@ export async function changeWithoutClaim(
   jobs: readonly LoadedJob[],
   changesOf: (job: Job) => JobFieldUpdates,
   timeoutMs: number,
+  conditions: readonly Expectation[] = [],
 ): Promise<void> {
   const actions = jobs.flatMap(({ node, job }) => toStrongWrites(node, changesOf(job)));
-  const request = { actions, expects: jobs.map(expectUnchanged), about: jobs[0]?.path ?? '' };
+  const request = {
+    actions,
+    expects: [...jobs.map(expectUnchanged), ...conditions],
+    about: jobs[0]?.path ?? '',
+  };
   await sendStrongRequest(group, request, timeoutMs);
 }
 
@@ -125,6 +130,12 @@ export function toStrongWrites(node: NodeId, changes: JobFieldUpdates): readonly
  */
 export function expectUnchanged({ node, decidedAt }: LoadedJob): Expectation {
   return expectLastWrite(node, ['state'], decidedAt);
+}
+
+/** The condition that nobody has retried the job whose failure ends this one. */
+export function expectStillFailed({ after, failedBefore }: Job): readonly Expectation[] {
+  if (failedBefore === null) return [];
+  return [expectLastWrite(parseId(after[failedBefore.name]!), ['state'], failedBefore.decidedAt)];
 }
 
 /** The condition that the entry `index` last wrote a field. Null: the group doesn't own the field. */

@@ -64,7 +64,7 @@ export async function watchJob(
       if (obstacle?.isCertain !== true) giveUpMs = nowMs + OBSTACLE_WAIT_MS;
       else if (nowMs >= giveUpMs) {
         throw new WnError('failed', `${name} can’t go on: ${obstacle.text}`, {
-          hint: say`it stays ${found.job.state}; see what it waits for: ${wn('job show', [name])}`,
+          hint: say`see what it waits for: ${wn('job show', [name])}`,
         });
       }
     }

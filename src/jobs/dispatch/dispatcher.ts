@@ -51,6 +51,8 @@ const READ_PAUSE_MS_MAX = 100;
 /** While each queue has so many due jobs, sorting is slow and no worker waits for it. */
 const LONG_QUEUE_JOBS = 1_000;
 const LONG_QUEUE_SORT_MS = 1_000;
+/** A worker that doesn't cancel a job after a failure would otherwise fetch the history four times a second. */
+const UNCANCELLED_PAUSE_MS = 10_000;
 const OFFERS_WANTED_MAX = 10_000;
 
 /** A worker's connection, as the dispatcher uses it. */
@@ -206,8 +208,13 @@ export class Dispatcher {
   }
 
   pass(worker: WorkerPort, name: string, forMs: number): void {
-    if (this.reservations.get(name)?.worker !== worker) return;
-    this.workers.get(worker)?.passed.set(name, this.clock.monotonicMs() + forMs);
+    const reserved = this.reservations.get(name);
+    if (reserved?.worker !== worker) return;
+    const pauseMs = Math.max(
+      forMs,
+      reserved.found.job.failedBefore === null ? 0 : UNCANCELLED_PAUSE_MS,
+    );
+    if (pauseMs > 0) this.workers.get(worker)?.passed.set(name, this.clock.monotonicMs() + pauseMs);
     this.starting.delete(worker);
     this.release(name);
     // The submitter's right may have expired since the job was read.
@@ -243,7 +250,7 @@ export class Dispatcher {
       this.sortedUntilMs - clock.wallMs(),
       this.nextSortMs - clock.monotonicMs(),
     );
-    return Math.max(0, Math.min(CHECK_MS, sortInMs));
+    return Math.max(0, Math.min(CHECK_MS, sortInMs, this.jobs.triggers.quietMs));
   }
 
   private check(): void {
@@ -263,6 +270,7 @@ export class Dispatcher {
     const { clock, jobs } = this;
     return this.oneAtATime(async () => {
       if (this.isStale) await this.readReplica();
+      await jobs.triggers.wake();
       const startMs = clock.monotonicMs();
       if (!(this.needsQueries || jobs.hasDueQueries) || startMs < this.nextQueryMs) return;
       this.needsQueries = false;
@@ -353,7 +361,8 @@ export class Dispatcher {
     while (mayOffer()) {
       const found = queue.due.pop();
       if (found === undefined) break;
-      if (!this.jobs.cache.has(found)) continue;
+      // A job that only has to be cancelled is in the list of each queue.
+      if (!this.jobs.cache.has(found) || this.reservations.has(found.job.name)) continue;
       const needsFetch = !isSelfContained(found.job);
       const isFull = needsFetch && fetching.size >= FETCHING_WORKERS_MAX;
       const idle = isFull ? [...fetching].filter((each) => queue.idle.has(each)) : queue.idle;

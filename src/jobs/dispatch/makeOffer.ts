@@ -33,7 +33,10 @@ export interface PreparedOffer {
  * True if a worker can start the job without reading other jobs, an answer or an attached file. A
  * lost worker may have left any of these behind.
  */
-export function isSelfContained({ state, after, wake, script, isOrphaned, lost }: Job): boolean {
+export function isSelfContained(job: Job): boolean {
+  const { state, after, wake, script, isOrphaned, lost } = job;
+  // A run needs the right of its trigger's owner.
+  if (job.trigger !== null || job.runNumber !== null) return false;
   if ((state !== 'queued' && state !== 'waiting') || isOrphaned || lost >= JOB_LOST_WORKERS_MAX)
     return false;
   const others = Object.keys({ ...after, ...wake?.jobs });

@@ -24,10 +24,12 @@ import {
   jobNameOfNode,
   runnableJob,
   type LoadedJob,
+  readJobField,
 } from '../client/load.js';
 import { prepareScriptQuery, type ScriptQuery } from '../client/query.js';
 import { isFinished, JOBS_FOLDER, type Job } from '../model/job.js';
 import { dueJobs } from '../model/scheduling.js';
+import { DueTriggers } from './dueTriggers.js';
 
 /** Reading gives way to other work after so many files, so that a voter's heartbeats go on. */
 const READ_AT_ONCE = 200;
@@ -40,6 +42,7 @@ export type ChangedNodes = ReadonlySet<NodeId> | 'all';
 
 export class OpenJobs {
   readonly cache: OpenJobCache;
+  readonly triggers: DueTriggers;
   /** How often a job has lost its worker since the first update. */
   lostWorkers = 0;
   /** The position in the history at which `cache` was last updated. */
@@ -53,6 +56,7 @@ export class OpenJobs {
     private readonly isRunning: (name: string) => boolean = () => false,
   ) {
     this.cache = new OpenJobCache(shared.replica);
+    this.triggers = new DueTriggers(shared, this.cache);
   }
 
   /** Reads the jobs that have changed, and those in `finished`, which have stopped running here. */
@@ -65,6 +69,7 @@ export class OpenJobs {
       await shared.read(() => this.cache.readChanged(some, this.isRunning));
     }
     if (finished.length > 0) await shared.read(() => this.readReplaced(finished));
+    this.triggers.forgetVerdicts();
     return changed;
   }
 
@@ -186,7 +191,10 @@ export class OpenJobCache {
   private readonly jobs = new Map<string, LoadedJob>();
   /** The known scripts that wait for a file or another job. */
   readonly waiting = new Map<string, LoadedJob>();
+  readonly triggers = new Map<string, LoadedJob>();
   private readonly names = new Map<NodeId, string>();
+  /** The queued jobs that wait for a failed job, each with that job's name. */
+  private readonly stopped = new Map<string, string>();
   /** The names of jobs that were read, or have ended, since `takeChanged` was last called. */
   private readonly changedNames = new Set<string>();
 
@@ -207,11 +215,12 @@ export class OpenJobCache {
   }
 
   get waitingCount(): number {
-    return this.runnable().filter(({ job }) => job.state === 'waiting').length;
+    return this.runnable().filter(({ job }) => job.state === 'waiting' && !job.trigger).length;
   }
 
+  /** A trigger is open for ever, and its changes arrive by sync. */
   get isEmpty(): boolean {
-    return this.jobs.size === 0;
+    return this.jobs.size === this.triggers.size;
   }
 
   get hasChanges(): boolean {
@@ -269,8 +278,12 @@ export class OpenJobCache {
     const names = new Set<string>();
     const gone = new Set<string>();
     const cancelled = new Set<string>();
+    let hasFailed = false;
     for (const node of changed) {
       if (isJobCancelled(this.replica, node)) cancelled.add(showId(node));
+      hasFailed ||=
+        hasJobEnded(this.replica, node) &&
+        readJobField(this.replica, node, 'state') !== 'succeeded';
       const before = this.names.get(node);
       if (before !== undefined && isRunning(before)) continue;
       if (before !== undefined && hasJobEnded(this.replica, node)) {
@@ -286,15 +299,23 @@ export class OpenJobCache {
       if (name !== null) (hasJobEnded(this.replica, node) ? gone : names).add(name);
     }
     for (const name of gone) if (!isRunning(name)) this.changedNames.add(name);
-    // A script that waits for another job resumes when that job ends.
-    for (const [name, { job }] of this.waiting) {
-      for (const other in job.wake?.jobs) if (names.has(other) || gone.has(other)) names.add(name);
-    }
-    // A cancellation leaves children queued if it was interrupted, or came from an earlier version.
-    for (const [name, { job }] of cancelled.size === 0 ? [] : this.jobs) {
-      if (job.state === 'queued' && cancelled.has(job.parent?.id ?? '')) names.add(name);
-    }
+    this.addDependents(names, gone, cancelled, hasFailed);
     for (const name of names) if (!isRunning(name)) this.read(name);
+  }
+
+  /** Adds to `names` the jobs that these changes concern, too. `cancelled` has ids. */
+  private addDependents(names: Set<string>, gone: ReadonlySet<string>, cancelled: ReadonlySet<string>, hasFailed: boolean): void {
+    const hasChanged = (name: string): boolean => names.has(name) || gone.has(name);
+    // A script that waits for another job resumes when that job ends.
+    for (const [name, { job }] of this.waiting)
+      for (const other in job.wake?.jobs) if (hasChanged(other)) names.add(name);
+    // A retry may come before a worker has cancelled them.
+    for (const [name, before] of this.stopped) if (hasChanged(before)) names.add(name);
+    // A failure ends the jobs that wait for it. An interrupted cancellation leaves children queued.
+    for (const [name, { job }] of hasFailed || cancelled.size > 0 ? this.jobs : []) {
+      const isConcerned = cancelled.has(job.parent?.id ?? '') || Object.keys(job.after).some((other) => gone.has(other));
+      if (job.state === 'queued' && isConcerned) names.add(name);
+    }
   }
 
   /** Reads one job again. Null if it is gone. */
@@ -320,6 +341,10 @@ export class OpenJobCache {
     if (wake !== null && wake.files.length + Object.keys(wake.jobs).length > 0) {
       this.waiting.set(name, found);
     } else this.waiting.delete(name);
+    if (found.job.trigger === null) this.triggers.delete(name);
+    else this.triggers.set(name, found);
+    if (found.job.failedBefore === null) this.stopped.delete(name);
+    else this.stopped.set(name, found.job.failedBefore.name);
   }
 
   private forget(name: string): void {
@@ -329,6 +354,8 @@ export class OpenJobCache {
     this.names.delete(known.node);
     this.jobs.delete(name);
     this.waiting.delete(name);
+    this.triggers.delete(name);
+    this.stopped.delete(name);
     for (const before in known.job.after) {
       const ended = this.jobs.get(before);
       if (ended !== undefined && isFinished(ended.job)) this.forget(before);

@@ -1,9 +1,9 @@
 /** Counts the jobs of each queue, for the metrics by which a scheduler starts workers. */
 import type { QueueGauges } from '../../node/net/metrics.js';
-import { DEFAULT_QUEUE } from '../client/load.js';
 import { isFinished, type Job } from '../model/job.js';
 import { waitReason } from '../model/scheduling.js';
 import type { OpenJobCache } from './openJobs.js';
+import { DEFAULT_QUEUE } from '../client/parseSpec.js';
 
 export class QueueCounter {
   /** The time since which each due job is due, by its id. */

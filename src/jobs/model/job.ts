@@ -21,7 +21,8 @@ export const JOB_STATES = [
   /** Cancelled while running; its worker hasn't ended it yet. */
   'cancelling',
   /**
-   * A script that waits for a time, an answer, a file or another job. No worker is busy with it.
+   * A trigger, or a script that waits for a time, an answer, a file or another job. No worker is
+   * busy with it.
    */
   'waiting',
   'succeeded',
@@ -49,6 +50,19 @@ export interface JobStateSpec {
   readonly state: string;
   /** The files and folders that the worker commits. */
   readonly output: readonly string[];
+  /** Only for a trigger's run, whose folder has nothing but these paths. */
+  readonly paths?: readonly string[];
+}
+
+/** When a trigger creates a run, and on which files (docs/design/triggers.md). */
+export interface TriggerSpec {
+  readonly paths: readonly string[];
+  /** Null if a change of the paths starts a run. */
+  readonly daily: { readonly time: string; readonly zone: string } | null;
+  readonly trustsWriters: boolean;
+  readonly output: readonly string[];
+  /** The state that its owner has approved by creating it. */
+  readonly state: string;
 }
 
 /** What a job runs and with which settings, as given at its submission. */
@@ -59,6 +73,10 @@ export interface JobSpec {
   readonly script: JobScriptSpec | null;
   /** Null for a job that runs in its worker's own folder. */
   readonly at: JobStateSpec | null;
+  /** Set for a job that never runs itself, but creates runs with its command and settings. */
+  readonly trigger: TriggerSpec | null;
+  /** Set for a run. Its `parent` is its trigger. */
+  readonly runNumber: number | null;
   readonly env: Readonly<Record<string, string>>;
   readonly queue: string;
   /** Greater values run first. */
@@ -106,10 +124,26 @@ export interface Job extends JobSpec, JobRunState {
   readonly claimed: boolean;
   /** Null unless the job is a script that waits or runs. A running one can have a question. */
   readonly wake: WakeCondition | null;
-  /** True once one of the events in `wake` has happened. */
+  /** True once one of the events in `wake` has happened, or a trigger was found to be due. */
   readonly woken: boolean;
   /** True if its parent was cancelled, and the cancellation missed this job before it started. */
   readonly isOrphaned: boolean;
+  /** For a queued job: one in its `after` that has ended without success. Any worker then cancels it. */
+  readonly failedBefore: FailedPredecessor | null;
+}
+
+export interface FailedPredecessor {
+  readonly name: string;
+  readonly state: JobState;
+  /** The entry that has written that state. */
+  readonly decidedAt: number;
+}
+
+/** Names the job whose failure has cancelled this one. A retry of that job queues this one again. */
+export const STOPPED_BY_FIELD = 'stopped_by';
+
+export function failureText({ name, state }: Pick<Job, 'name' | 'state'>): string {
+  return `${name} ${state === 'failed' ? 'has failed' : `was ${state}`}`;
 }
 
 /** Fields to write. Null removes a field. */
@@ -163,6 +197,10 @@ export function changesForStart(job: Job, worker: string, nowMs: number): JobFie
   const lost = job.lost + (hasLostWorker(job) ? 1 : 0);
   if (job.state === 'cancelling') return cancelledChanges(job, nowMs);
   if (job.isOrphaned) return cancelledChanges(job, nowMs, `${job.parent?.name} was cancelled`);
+  if (job.failedBefore !== null) {
+    const reason = failureText(job.failedBefore);
+    return { ...cancelledChanges(job, nowMs, reason), [STOPPED_BY_FIELD]: job.failedBefore.name };
+  }
   if (lost >= JOB_LOST_WORKERS_MAX) {
     return {
       ...wakeChanges(job, null),
@@ -302,7 +340,9 @@ export function retryDelayMs(failures: number): number {
 
 /** The changes for a cancellation. If a job is running, its worker ends it. */
 export function changesForCancel(job: Job, nowMs: number, reason?: string): JobFieldUpdates {
-  return job.claimed ? { state: 'cancelling' } : cancelledChanges(job, nowMs, reason);
+  if (job.claimed) return { state: 'cancelling' };
+  const changes = cancelledChanges(job, nowMs, reason);
+  return job.state === 'cancelled' ? { ...changes, [STOPPED_BY_FIELD]: null } : changes;
 }
 
 function cancelledChanges(job: Job, nowMs: number, reason = 'it was cancelled'): JobFieldUpdates {
@@ -328,18 +368,24 @@ export function cancelsDescendants({ state, reason }: JobFieldUpdates): boolean 
 }
 
 /** The changes for a manual retry, which resets the number of retries. */
-export function changesForRetry(): JobFieldUpdates {
-  return { state: 'queued', failures: null, lost: null, due: null };
+export function changesForRetry({ trigger, state, attempt }: Job): JobFieldUpdates {
+  const neverRan = state === 'cancelled' && attempt === 0;
+  return {
+    ...{ state: trigger === null ? 'queued' : 'waiting', failures: null, lost: null, due: null },
+    ...(state === 'cancelled' && { [STOPPED_BY_FIELD]: null }),
+    // Only the start of a second attempt removes the reason.
+    ...(neverRan && { reason: null }),
+  };
 }
 
 /**
  * The changes for a retry of a job that workers refuse. They replace all that an earlier worker
  * wrote, because other workers don't trust a field of a worker that was revoked.
  */
-export function changesForRefusedRetry({ attempt }: Job): JobFieldUpdates {
-  return { ...changesForRetry(), attempt, question: null, until: null };
+export function changesForRefusedRetry(job: Job): JobFieldUpdates {
+  return { ...changesForRetry(job), attempt: job.attempt, question: null, until: null };
 }
 
-function timeText(ms: number): string {
+export function timeText(ms: number): string {
   return showWallTime(Math.min(ms, JOB_DUE_MS_MAX));
 }

@@ -17,6 +17,10 @@ export const JOB_LEASE_MS = 30_000;
 export const JOB_DUE_MS_MAX = 253_402_300_799_999;
 /** Longest time that a stopping worker waits for running jobs. */
 export const JOB_DRAIN_MS_MAX = 14 * 86_400_000;
+/** A trigger waits for this long after a commit without a message, so that a burst gives one run. */
+export const TRIGGER_QUIET_MS = { autosave: 60_000, other: 5_000 };
+/** The longest time for which a trigger waits for the end of a burst. */
+export const TRIGGER_WAIT_MS_MAX = 600_000;
 
 // Scripts
 

@@ -1,5 +1,5 @@
 /** Selects the next job for a worker, and explains what the others wait for. */
-import { hasLostWorker, isFinished, type Job } from './job.js';
+import { hasLostWorker, isFinished, type Job, type TriggerSpec } from './job.js';
 
 /** The reason why a job can't start yet. */
 export type WaitReason =
@@ -8,9 +8,15 @@ export type WaitReason =
   /** Another job that hasn't ended. */
   | { readonly for: 'end'; readonly name: string }
   | { readonly for: 'answer'; readonly question: string }
+  | { readonly for: 'trigger'; readonly trigger: TriggerSpec }
   | { readonly for: 'files'; readonly query: string }
   /** Another job that hasn't succeeded or doesn't exist. */
   | { readonly for: 'job'; readonly name: string };
+
+export function triggerWaitText({ paths, daily }: TriggerSpec): string {
+  if (daily !== null) return `for ${daily.time} (${daily.zone})`;
+  return `for a change of ${paths.includes('') ? 'any file' : paths.join(', ')}`;
+}
 
 /** Null if a worker can take the job now, or if it has ended. */
 export function waitReason(
@@ -18,6 +24,7 @@ export function waitReason(
   find: (name: string) => Job | null,
   nowMs: number,
 ): WaitReason | null {
+  if (job.failedBefore !== null) return null;
   for (const reason of waitReasons(job, find, nowMs)) return reason;
   return null;
 }
@@ -33,6 +40,10 @@ export function* waitReasons(
 ): Generator<WaitReason> {
   if (isFinished(job) || hasLostWorker(job)) return;
   const { wake, woken, dueMs } = job;
+  if (job.trigger !== null) {
+    if (!woken) yield { for: 'trigger', trigger: job.trigger };
+    return;
+  }
   const isEarly = dueMs !== null && dueMs > nowMs;
   if (job.claimed) {
     yield { for: 'worker' };
@@ -53,6 +64,11 @@ export function* waitReasons(
   if (isEarly) yield { for: 'time', untilMs: dueMs };
 }
 
+/** A job that only has to be cancelled doesn't wait for a worker of its own queue. */
+export function isForQueue(job: Job, queue: string): boolean {
+  return job.queue === queue || job.failedBefore !== null;
+}
+
 /** Jobs of a queue that a worker can take now, by priority and then by age. */
 export function dueJobs<T extends { readonly job: Job }>(
   jobs: readonly T[],
@@ -62,7 +78,8 @@ export function dueJobs<T extends { readonly job: Job }>(
 ): readonly T[] {
   return jobs
     .filter(
-      ({ job }) => job.queue === queue && !isFinished(job) && waitReason(job, find, nowMs) === null,
+      ({ job }) =>
+        isForQueue(job, queue) && !isFinished(job) && waitReason(job, find, nowMs) === null,
     )
     .sort(
       ({ job: a }, { job: b }) =>

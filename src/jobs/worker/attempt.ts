@@ -227,11 +227,13 @@ export class Attempt {
   }
 
   private jobVariables(): Readonly<Record<string, string>> {
+    const { runNumber, at } = this.job;
     return {
       ...variablesOfClaim(this.worker.repository.replica.ws, this.claim.token),
       WN_TASK: this.found.path,
       WN_JOB: this.job.name,
       WN_ATTEMPT: String(this.job.attempt),
+      ...(runNumber !== null && { WN_RUN: String(runNumber), WN_REVISION: at!.revision }),
     };
   }
 

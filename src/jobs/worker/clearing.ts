@@ -150,7 +150,8 @@ function expiredJobs(replica: Replica, nowMs: number): readonly LoadedJob[] {
     return endMs !== null && endMs + keepMs <= nowMs;
   };
   const all = [...loadJobs(replica)];
-  const open = new Set(all.flatMap(({ job }) => (isFinished(job) ? [] : job.id)));
+  // A trigger doesn't end, and finds its last run in the history.
+  const open = new Set(all.flatMap(({ job }) => (isFinished(job) || job.trigger ? [] : job.id)));
   const expired = new Map(
     all
       .filter((found) => isExpired(found) && !open.has(found.job.parent?.id ?? ''))

@@ -6,7 +6,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { randomBelow } from '../../core/retry.js';
 import { isFinished, type Job } from '../model/job.js';
-import { shuffleWithinPriority } from '../model/scheduling.js';
+import { shuffleWithinPriority, isForQueue } from '../model/scheduling.js';
 import { OpenJobs, type ChangedNodes, type OpenJobCache } from '../dispatch/openJobs.js';
 import { hasJobStateChanged, type LoadedJob } from '../client/load.js';
 import type { WorkerContext } from './workerContext.js';
@@ -61,10 +61,13 @@ export class JobQueue {
 
   /** Reads the jobs that have changed. Null if nothing has. */
   async update(): Promise<ChangedNodes | null> {
-    if (!this.isStale && !this.open.hasDueQueries) return null;
+    const { open } = this;
+    const needsReading = this.isStale || open.hasDueQueries;
+    if (!needsReading && open.triggers.quietMs > 0) return null;
     this.isStale = false;
-    const changed = await this.open.update(this.finished.splice(0));
-    await this.open.wakeFileWaiters();
+    const changed = needsReading ? await open.update(this.finished.splice(0)) : null;
+    if (needsReading) await open.wakeFileWaiters();
+    await open.triggers.wake();
     if (this.jobs.hasChanges) this.quietUntilMs = 0;
     return changed;
   }
@@ -123,9 +126,14 @@ export class JobQueue {
     return this.open.due(named?.queue ?? queue, nowMs).filter(({ job }) => this.isSelected(job));
   }
 
-  private isSelected({ name, queue }: Job): boolean {
+  private isSelected(job: Job): boolean {
     const { job: only } = this.selection;
-    return only === undefined ? queue === this.selection.queue : name === only;
+    return only === undefined ? isForQueue(job, this.selection.queue) : job.name === only;
+  }
+
+  /** The time until a trigger may become due. */
+  get triggersQuietMs(): number {
+    return this.open.triggers.quietMs;
   }
 
   /** The time until a job becomes due. 0 if some may be due now. */
@@ -149,6 +157,7 @@ export class JobQueue {
     }
     const now = await this.readIfStale(found);
     if (now === null || whyNotRunnableHere(repository.replica, now) !== null) return false;
+    if (found.job.failedBefore !== null) return true;
     for (const name of Object.keys(now.job.after)) {
       const before = await live.read(() => this.jobs.find(name));
       if (before === null || (await this.readIfStale(before))?.refusal !== null) return false;

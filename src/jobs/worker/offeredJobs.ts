@@ -2,10 +2,10 @@
 import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { findJob, runnableJob } from '../client/load.js';
+import { findJob, runnableJob, NOT_UNDERSTOOD } from '../client/load.js';
 import { outputCharsAtStart } from '../dispatch/makeOffer.js';
 import { isFinished, shouldResumeLastAttempt, type Job } from '../model/job.js';
-import { waitReason } from '../model/scheduling.js';
+import { waitReason, isForQueue } from '../model/scheduling.js';
 import { OfferChecker, type JobToStart } from './checkOffer.js';
 import { whyNotRunnableHere } from './jobQueue.js';
 import type { LaggingCopy } from './laggingCopy.js';
@@ -14,7 +14,7 @@ import { needsOtherJobFiles } from './steps.js';
 
 /** The times for which a worker gives back a job that it may not run, or that isn't due here. */
 export const REFUSED_MS = 60_000;
-const NOT_DUE_MS = 250;
+export const NOT_DUE_MS = 250;
 
 export class OfferedJobs {
   private readonly checker: OfferChecker;
@@ -59,6 +59,20 @@ export class OfferedJobs {
     );
   }
 
+  /** An anchor that doesn't understand a job never offers it, whatever its workers can do. */
+  async explainRefusal(
+    { leader }: LeaderConnection,
+    name: string,
+    reason: string,
+  ): Promise<string> {
+    if (reason !== NOT_UNDERSTOOD) return reason;
+    await this.copy.catchUp();
+    const own = await this.live.read(() => findJob(this.live.repository.replica, name));
+    return own?.refusal === null
+      ? `the anchor ${leader.remote.name} runs an older wn, which doesn’t know this kind of job; update wn there`
+      : reason;
+  }
+
   /** Null if the job needs a copy that is up to date. */
   private readWithoutSync(ledger: Ledger, offer: ReceivedOffer): JobToStart | null {
     const { replica } = this.live.repository;
@@ -85,14 +99,17 @@ export class OfferedJobs {
   /** 0 if the job can start. The worker doesn't take the leader's word that it is due. */
   private pauseMsFor(connection: LeaderConnection, found: JobToStart): number {
     const { replica } = this.live.repository;
-    const { name, attempt, queue, wake } = found.job;
-    if (isFinished(found.job) || queue !== this.queue || this.isRunning(name)) return NOT_DUE_MS;
+    const { name, attempt, wake, trigger } = found.job;
+    if (isFinished(found.job) || !isForQueue(found.job, this.queue) || this.isRunning(name))
+      return NOT_DUE_MS;
     const reason = whyNotRunnableHere(replica, found, found.offered?.parent);
     if (reason !== null) {
       connection.refusals.push({ say: 'refusal', name, attempt, reason });
       return REFUSED_MS;
     }
 
+    // The worker judges a trigger when it creates the run.
+    if (trigger !== null) return 0;
     // Only the leader has run the queries. If none finds a file, the script just waits again.
     const job = (wake?.files.length ?? 0) > 0 ? { ...found.job, woken: true } : found.job;
     const nowMs = this.live.context.clock.wallMs();

@@ -28,7 +28,7 @@ import { releaseClaim, type LeaseOptions } from '../../app/claims/claims.js';
 import { Attempt, type JobEnvAndOutput, type ClaimedJob, type JobRunner } from './attempt.js';
 import { startClearingJobs } from './clearing.js';
 import { CommandRun } from './commandRun.js';
-import { changeWithoutClaim, claimJob } from '../client/transitions.js';
+import { changeWithoutClaim, claimJob, expectStillFailed } from '../client/transitions.js';
 import { WorkerClaimRegistry, jobResultOfReleasedClaim, type WorkerClaim } from './workerClaims.js';
 import { JobQueue, type JobSelection } from './jobQueue.js';
 import type { JobToStart } from './checkOffer.js';
@@ -38,7 +38,7 @@ import { LeaderRequests } from './leaderRequests.js';
 import { LeaseRenewer } from './leaseRenewer.js';
 import { CommandLeftovers } from './leftovers.js';
 import { secretValuesOf } from './logins.js';
-import { OfferedJobs, REFUSED_MS } from './offeredJobs.js';
+import { OfferedJobs, REFUSED_MS, NOT_DUE_MS } from './offeredJobs.js';
 import { markSkippedJobs } from '../client/skippedJobs.js';
 import { jobPath, readJobField, type LoadedJob } from '../client/load.js';
 import { stepHistoryStartWrite } from '../client/recorder.js';
@@ -57,6 +57,7 @@ import { BackgroundRemoteSync } from '../../app/live/remoteSync.js';
 import { NO_SANDBOX, type Sandbox } from './sandbox.js';
 import { StateFiles } from './stateFiles.js';
 import type { WorkerContext } from './workerContext.js';
+import { createRun } from '../triggers/createRun.js';
 
 export interface WorkerOptions extends LeaseOptions, JobSelection {
   readonly name: string;
@@ -350,8 +351,17 @@ export class Worker {
     if (connection === null) return false;
     const jobs = await offered.take(connection, options.slots - this.attempts.size);
     for (const { name, attempt, reason } of connection.refusals.splice(0))
-      await this.reportRefusal(name, attempt, reason);
-    await mapConcurrent(Infinity, jobs, (found) => this.startJob(found));
+      await this.reportRefusal(
+        name,
+        attempt,
+        await offered.explainRefusal(connection, name, reason),
+      );
+    await mapConcurrent(Infinity, jobs, async (found) => {
+      const isTaken = await this.startJob(found);
+      // A trigger stays open, so only this ends its reservation.
+      if (found.job.trigger !== null)
+        connection.send({ say: 'pass', name: found.job.name, forMs: isTaken ? 0 : NOT_DUE_MS });
+    });
     return jobs.length > 0;
   }
 
@@ -414,11 +424,14 @@ export class Worker {
     const { clock } = this.context;
     const { group, leases } = this.forJobs;
     const { node, offered } = found;
+    if (found.job.trigger !== null)
+      return createRun(this.live, group, found.job.name, this.options.timeoutMs);
     const [sinceMs, sinceWallMs] = [clock.monotonicMs(), clock.wallMs()];
     const changes = changesForStart(found.job, this.options.name, sinceWallMs);
     try {
       if (changes['state'] !== 'running') {
-        await changeWithoutClaim(group, [found], () => changes, this.options.timeoutMs);
+        const conditions = expectStillFailed(found.job);
+        await changeWithoutClaim(group, [found], () => changes, this.options.timeoutMs, conditions);
         await this.reportJob(found, changes);
         return true;
       }
@@ -525,7 +538,8 @@ export class Worker {
     const dueMs = hasRoom && !this.link.isActive ? this.queue.quietMs || TAKE_AGAIN_MS : Infinity;
     // A full worker with a leader has nothing to look for until a job ends or the leader sends news.
     const maxMs = takesMore && !hasRoom && this.link.isActive ? Infinity : SLEEP_MS_MAX;
-    await this.wakeUp.sleep(Math.min(dueMs, maxMs, Math.max(0, this.idleLeftMs)));
+    const triggersMs = this.link.isActive ? Infinity : this.queue.triggersQuietMs;
+    await this.wakeUp.sleep(Math.min(dueMs, maxMs, triggersMs, Math.max(0, this.idleLeftMs)));
   }
 
   /**

@@ -47,6 +47,16 @@ export function ClaimsAndJobsView({ filter, info }: Props) {
           </ul>
         )}
       </section>
+      {data.triggers.length > 0 && (
+        <section aria-labelledby="triggers">
+          <h2 id="triggers">Triggers</h2>
+          {data.triggers.map(({ name, text }) => (
+            <p key={name}>
+              <strong>{name}</strong>: {text}
+            </p>
+          ))}
+        </section>
+      )}
       <section aria-labelledby="jobs">
         <h2 id="jobs">Jobs</h2>
         {data.jobs.length === 0 ? (

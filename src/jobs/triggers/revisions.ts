@@ -1,0 +1,44 @@
+/** Names the commits on a trigger's paths as users type them. */
+import { listedCommits } from '../../app/results/listedCommits.js';
+import { showId } from '../../core/model/ids.js';
+import { commitsOfChange, includes } from '../../repo/history/api.js';
+import { momentOfCommit, type CommitMoment } from '../../repo/past/api.js';
+import type { Replica } from '../../repo/replica.js';
+import type { WatchedCommit } from './changes.js';
+import type { DueRun } from './verdict.js';
+
+const ID_CHARS = 10;
+
+type Ref = WatchedCommit['ref'];
+
+/** For a change in several parts, the id of the last, which `wn log` shows. */
+export function shortIdOf({ history, strong }: Replica, ref: Ref): string {
+  const id =
+    typeof ref === 'number'
+      ? strong.history.commit(ref).request
+      : history.commit(commitsOfChange(history, ref).at(-1)!).id;
+  return showId(id).slice(0, ID_CHARS);
+}
+
+/** The newest commit that the run is for. */
+export function revisionOfRun(replica: Replica, { commits, moment }: DueRun): string {
+  const newest = commits.at(-1)?.ref;
+  if (newest !== undefined) return shortIdOf(replica, newest);
+  const [listed] = listedCommits(replica, { until: moment });
+  return shortIdOf(replica, 'at' in listed! ? listed.index : listed!);
+}
+
+/** The fewest of these commits, which are sorted by time, that have all the others in their past. */
+export function headsAmong(replica: Replica, commits: readonly WatchedCommit[]): readonly string[] {
+  const heads = new Map<Ref, CommitMoment>();
+  for (const { ref } of commits.toReversed()) {
+    const isIn = ({ frontier, strongIndex }: CommitMoment): boolean =>
+      typeof ref === 'number' ? ref <= strongIndex : includes(frontier, ref);
+    if (heads.values().some(isIn)) continue;
+    heads.set(
+      ref,
+      momentOfCommit(replica, typeof ref === 'number' ? replica.strong.history.commit(ref) : ref),
+    );
+  }
+  return [...new Set(heads.keys().map((ref) => shortIdOf(replica, ref)))];
+}
