@@ -19,6 +19,9 @@ export interface ChildRecord {
   endMs: number | null;
   /** The signal that ended the command; null if it ended by itself. */
   signal: string | null;
+  /** Only for `look`: the texts of the files in its folder by path, and its variables. */
+  readonly files?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /** A write that hangs stops the whole process, since Node.js writes on its main thread. */
