@@ -196,6 +196,12 @@ export const OTHER_SECTIONS: readonly Section[] = [
         'the smallest are kept',
       ],
       ['JOB_FAILED_OUTPUT_FILES_MAX', 'their number', 'the smallest are kept'],
+      [
+        'JOB_RECORDED_BYTES_MAX',
+        'the uncommitted output files of a successful job',
+        'the job fails',
+      ],
+      ['JOB_RECORDED_FILES_MAX', 'their number, with links', 'the job fails'],
       ['JOB_MODULE_BYTES_MAX', 'a WebAssembly module'],
       ['MODULE_MEMORY_PAGES_MAX', 'its memory, in pages of 64 KiB'],
       ['MODULE_FILES_MAX', 'its input files; its output files'],

@@ -10,7 +10,7 @@ import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { confirm } from '../cli/prompt.js';
 import { WnError } from '../core/errors.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
-import { failedOutputsWith } from '../jobs/builds/outputRecord.js';
+import { outputRecordsWith } from '../jobs/builds/outputRecord.js';
 import { filesBesideJobs, stopJobs } from '../jobs/client/purgeJobs.js';
 import { asTyped, wn } from '../core/hints/commandLine.js';
 import { invocationOf } from '../app/workspace/invocation.js';
@@ -94,7 +94,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       sendsDeleted: this.flags['send-deleted'],
       confirm: async (preview) => yes || this.ask(preview),
       relatedFiles: filesBesideJobs,
-      otherVersions: failedOutputsWith,
+      otherVersions: outputRecordsWith,
       stopWriters: (group, nodes) => stopJobs(group, nodes, timeoutMs),
     });
     if (ignore && yes && !this.context.json) await this.notice(IGNORED_FILES_STAY);

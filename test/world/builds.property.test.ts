@@ -1,11 +1,12 @@
 /**
  * Two workers build and test random states, and are killed now and then. `dist` always has one state's
- * build, and each test reads the build that it has waited for.
+ * build, and no build fails, and each test reads the build that it has waited for.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Seeded } from '../sim/random.js';
 import { rounds, SEED } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 import { startSimFleet, WORKER } from './fleet.js';
 import { filesOn } from './folders/devices.js';
 import { inWorld } from './load.js';
@@ -72,8 +73,8 @@ describe('builds of random states', () => {
         const kept: number[] = [];
         for (const [name, state] of builds) {
           const job = await ann.ok('job', 'show', name);
-          if (job.state === 'failed') assert.match(job.reason, /build\d+ has built a later state/);
-          if (job.state !== 'succeeded') continue;
+          if (job.state === 'quarantined') continue;
+          assert.equal(job.state, 'succeeded', job.reason);
           kept.push(state);
           const test = await ann.ok('job', 'show', name.replace('build', 'test'));
           if (test.state === 'quarantined') continue;
@@ -95,6 +96,7 @@ const builtFrom = (files: Files, folder: string): Files =>
 
 describe('the output of each job in overlapping pipelines', () => {
   const seen = new Set<string>();
+  varyThresholds();
 
   for (let round = 0; round < rounds(20, 3); round++)
     it(`is what its command has left, round ${round}`, () =>
@@ -162,13 +164,13 @@ describe('the output of each job in overlapping pipelines', () => {
         await world.advance(60_000);
         await ann.run('sync');
         for (const { job: name, state } of (await ann.ok('job', 'list', '--limit', '0')).items) {
-          if (name.startsWith('test') && state === 'succeeded')
+          if (name.startsWith('test'))
             assert.equal(await ann.text('job', 'logs', name), wanted.get(name)!.printed, name);
           if (!name.startsWith('build')) continue;
           const folder = join(world.root, `out-${name}`);
           if (state === 'failed') {
             const { reason } = await ann.ok('job', 'show', name);
-            assert.match(reason, /the command failed|has built a later state/, name);
+            assert.match(reason, /the command failed/, name);
             assert.equal((await ann.run('job', 'output', name, '--to', folder)).exit, 1);
           }
           await ann.ok(
@@ -181,6 +183,7 @@ describe('the output of each job in overlapping pipelines', () => {
           );
           assert.deepEqual(filesOn({ folder }), wanted.get(name), name);
           seen.add(state);
+          if (/didn’t commit/.test(await ann.text('job', 'logs', name))) seen.add('in a record');
         }
         assert.deepEqual(below(filesOn(ann), 'dist'), {
           ...builtFrom(lastSources, 'src'),
@@ -189,7 +192,16 @@ describe('the output of each job in overlapping pipelines', () => {
       }));
 
   it('and meets each kind of job', () => {
-    const kinds = ['clean', 'dirty', 'matrix', 'dirty matrix', 'fail', 'failed', 'succeeded'];
+    const kinds = [
+      'clean',
+      'dirty',
+      'matrix',
+      'dirty matrix',
+      'fail',
+      'failed',
+      'succeeded',
+      'in a record',
+    ];
     assert.deepEqual(
       kinds.filter((kind) => !seen.has(kind)),
       [],

@@ -158,7 +158,7 @@ async function withSecondCopy(world: SimWorld, sources: Record<string, string>) 
 }
 
 describe('an earlier pipeline', () => {
-  it('releases into the output while a later build waits, and can’t retry after it', () =>
+  it('releases into the output while a later build waits, and its retry leaves the later build there', () =>
     inWorld(async (world) => {
       const { ann, ci, out } = await withSecondCopy(world, { 'src/app': '1\n', 'src/old': 'A\n' });
       const build = async (name: string, ...more: string[]) => {
@@ -174,12 +174,10 @@ describe('an earlier pipeline', () => {
       ann.write('src/app', '3\n');
       await build('three', ...BUILD.filter((word) => word !== '--wait'));
 
-      const { exit, failure } = await ci.run('job', 'retry', 'one');
-      assert.deepEqual(
-        [exit, failure?.message],
-        [14, 'a retry of one would fail, because two has built a later state'],
-      );
+      assert.equal((await ci.ok('job', 'retry', 'one', '--wait')).attempt, 2);
       await ci.ok('job', 'output', 'one', '--to', `${out}2`);
+      assert.deepEqual(filesOn({ folder: `${out}2` }), { 'dist/app': '1\n', 'dist/old': 'A\n' });
+      assert.notEqual(ci.read('dist/app'), '1\n');
       await ci.ok('deploy', join(out, 'dist'), '--to', 'dist', '--build', '1', '--wait', '0');
       await ann.ok('job', 'wait', 'three');
       assert.deepEqual([ann.read('dist/app'), ann.read('dist/new')], ['3\n', 'B\n']);
@@ -189,8 +187,11 @@ describe('an earlier pipeline', () => {
       await ann.ok('job', 'retry', 'four', '--wait');
 
       const late = ['--at', 'live', ...BUILD.slice(2)];
-      const { failure: tooLate } = await ci.run('job', 'submit', ...late);
-      assert.match(tooLate!.message, /can’t be kept: \w+ has built a (later|concurrent) state$/);
+      await ci.ok('job', 'submit', '--name', 'late', ...late);
+      assert.match(
+        await ci.text('job', 'logs', 'late'),
+        /\w+ has built a (later|concurrent) state/,
+      );
     }));
 });
 

@@ -75,7 +75,7 @@ export interface PurgeOptions {
   readonly confirm: (preview: PurgePreview) => Promise<boolean>;
   /** The further files that are erased with these, such as a job's output. */
   readonly relatedFiles: (replica: Replica, nodes: readonly NodeId[]) => readonly NodeId[];
-  /** What holds versions of these paths outside the workspace's files, such as a failed job's outputs. */
+  /** What holds versions of these paths outside the workspace's files, such as a job's record. */
   readonly otherVersions: (replica: Replica, paths: readonly string[]) => readonly NodeId[];
   /** Stops what is still writing to these files, such as a running job. Returns notes. */
   readonly stopWriters: (

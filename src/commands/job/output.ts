@@ -9,7 +9,13 @@ import { orNull } from '../../core/errors.js';
 import { corrected, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
-import { listOutput, writeOutput, type JobOutput } from '../../jobs/builds/fetchOutput.js';
+import { fetchBlobs } from '../../app/remotes/oldVersions.js';
+import {
+  listOutput,
+  packsForOutput,
+  writeOutput,
+  type JobOutput,
+} from '../../jobs/builds/fetchOutput.js';
 import { leftFieldOf } from '../../jobs/builds/outputRecord.js';
 import { fetchJobResults } from '../../jobs/client/fetchResults.js';
 import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
@@ -20,7 +26,7 @@ import { isFinished } from '../../jobs/model/job.js';
 import { JOB_FAILED_OUTPUT_BYTES_MAX } from '../../jobs/model/limits.js';
 import { realPathOrNull, resolveTyped } from '../../node/disk/nativePaths.js';
 import type { Replica } from '../../repo/replica.js';
-import { stateWithBuild } from '../../jobs/builds/builds.js';
+import type { Repository } from '../../app/workspace/repository.js';
 
 interface WrittenOutput extends Pick<JobOutput, 'omitted'> {
   readonly job: string;
@@ -37,7 +43,7 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
   static override readonly description =
     'Writes exactly what the job’s command has left at its --output paths, whatever was built since. ' +
     'The paths keep their place below the folder, so the output dist becomes DIR/dist. Release from ' +
-    'there, because the workspace’s own folder has the newest build of any pipeline.\n\n' +
+    'there, because the workspace’s own folder has the newest build of any pipeline, and no ignored output.\n\n' +
     'For a job that has failed, wn exits with 1, unless you add --failed. A failed job keeps up to ' +
     `${JOB_FAILED_OUTPUT_BYTES_MAX / 2 ** 20} MiB of changed files, and none that is ignored, looks like a secret, or exceeds ` +
     'its rights. If it has left such a file, or a purge has erased one of a job’s files, wn writes the others, and exits with 3.\n\n' +
@@ -64,12 +70,7 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
       await warnEvenIfQuiet(this.context, warning);
     }
     const meant = findJobOrThrow(replica, ownJobOrName(replica, this.args.job));
-    // A job's result can arrive before the commit of its files.
-    const isHere = (): boolean => {
-      const found = this.checkedJob(replica, meant);
-      return orNull(() => stateWithBuild(replica, found)) !== null;
-    };
-    await waitForArrival(this.context, repository, meant, this.notice, isHere);
+    await this.waitForRecords(repository, meant);
     const found = this.checkedJob(replica, meant);
     const { name, attempt } = found.job;
     const output = listOutput(replica, found);
@@ -83,6 +84,26 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
     if (omitted.length === 0) return result;
     const names = firstFew(omitted.map(({ path, why }) => `${path} (${why})`));
     return partlyIf({ ...result, omitted }, `${name} didn’t keep ${names}`);
+  }
+
+  /** A job's result can arrive before the commit of its files, and that commit before its blob. */
+  private async waitForRecords(repository: Repository, meant: LoadedJob): Promise<void> {
+    const { replica } = repository;
+    const missingPacks = () => {
+      const found = this.checkedJob(replica, meant);
+      const packs = orNull(() => packsForOutput(replica, found), 'not_found');
+      return packs && packs.filter((blob) => !replica.view.holdsBlob(blob));
+    };
+    const waitUntil = (isHere: () => boolean): Promise<boolean> =>
+      waitForArrival(this.context, repository, meant, this.notice, isHere);
+    for (;;) {
+      let blobs = missingPacks();
+      if (blobs === null) await waitUntil(() => (blobs = missingPacks()) !== null);
+      if (blobs === null || blobs.length === 0) return;
+      const wanted = blobs;
+      await fetchBlobs(this.context, repository, wanted);
+      if (!(await waitUntil(() => wanted.every((blob) => replica.view.holdsBlob(blob))))) return;
+    }
   }
 
   private emptyFolder(): string {

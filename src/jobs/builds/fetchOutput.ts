@@ -1,53 +1,86 @@
 /** Writes exactly what a job has left at its outputs into a folder, for `wn job output`. */
 import * as fs from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fetchBlobsOrThrow } from '../../app/remotes/oldVersions.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { WnError } from '../../core/errors.js';
 import { toFileError } from '../../node/disk/faults.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
-import { stateAtMomentSync, type Moment, type StateAtMoment } from '../../repo/past/api.js';
+import { stateAtMomentSync } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { linkStaysInWorkspace, whyUnsafePath } from '../../tree/paths/names.js';
-import { renderNode } from '../../tree/text/renderFile.js';
-import { openBlob } from '../client/attachments.js';
+import { linkStaysInWorkspace, parentPath, whyUnsafePath } from '../../tree/paths/names.js';
 import type { LoadedJob } from '../client/load.js';
-import { contentInRange } from '../engine/fileContent.js';
+import { predecessorsOf } from '../client/predecessors.js';
 import { BuildHistory, stateOfJob, stateWithBuild } from './builds.js';
-import { withHandedOn } from './handedOn.js';
-import { listedFile, listingOf, writeEntry, writeNewFile, type ListedFile } from './listing.js';
-import { filesLeftBy, leftFieldOf, outputRecordOf, type OutputRecord } from './outputRecord.js';
+import { packsOf, withHandedOn } from './handedOn.js';
+import {
+  blobsIn,
+  ListedContents,
+  listedFile,
+  listingOf,
+  listingOfRecord,
+  writeEntry,
+  type StateListing,
+} from './listing.js';
+import {
+  filesLeftBy,
+  leftFieldOf,
+  outputRecordOf,
+  packOf,
+  type OutputRecord,
+} from './outputRecord.js';
 
-export interface JobOutput extends Pick<OutputRecord, 'packed' | 'omitted'> {
-  /** By path. Each has the state from which it is read. */
-  readonly listed: ReadonlyMap<string, ListedFile & { readonly from: Moment }>;
-  readonly pack: BlobRef | null;
+export interface JobOutput extends Pick<OutputRecord, 'omitted'> {
+  /** The files and links. */
+  readonly listed: StateListing;
+  /** Valid until the replica changes. */
+  readonly contents: ListedContents;
   /** The number of the job's files that a purge has erased. */
   readonly purged: number;
+}
+
+/**
+ * The blobs that `listOutput` reads. Once they are here, it may name further ones. Throws `not_found`
+ * until the commits of the records are here.
+ */
+export function packsForOutput(replica: Replica, found: LoadedJob): readonly BlobRef[] {
+  const built = stateAtMomentSync(replica, stateWithBuild(replica, found));
+  const own = packOf(replica, found, built);
+  if (own !== null && !replica.view.holdsBlob(own)) return [own];
+  const { asGiven = [] } = outputRecordOf(replica, found, built);
+  if (asGiven.length === 0) return [];
+  return packsOf(replica, predecessorsOf(replica, found.job.after).values());
 }
 
 /** For an ended job that has recorded its outputs. Throws `not_found` until their commits are here. */
 export function listOutput(replica: Replica, found: LoadedJob): JobOutput {
   const from = stateWithBuild(replica, found);
   const built = stateAtMomentSync(replica, from);
-  const { asGiven = [], pack, ...record } = outputRecordOf(replica, found, built);
+  const record = filesLeftBy(replica, found, built);
+  const { entries, asGiven, omitted = [] } = record;
   const history = new BuildHistory(replica);
-  const entries = found.job.state === 'succeeded' ? filesLeftBy(replica, found, built).entries : [];
-  const listed = new Map(
-    entries.map(({ path, node }) => [path, { ...listedFile(history, built, node), from }]),
-  );
+  const listed = new Map(listingOfRecord(found, record, built));
+  for (const { path, node } of entries)
+    listed.set(path, { ...listedFile(history, built, node), from });
+  const openOwnState = () => stateAtMomentSync(replica, stateOfJob(replica, found));
   if (asGiven.length > 0) {
-    const own = stateOfJob(replica, found);
-    const given = withHandedOn(replica, found, listingOf(replica, stateAtMomentSync(replica, own)));
+    const given = withHandedOn(replica, found, listingOf(replica, openOwnState()));
     for (const path of asGiven) {
       const file = given.get(path);
-      if (file !== undefined) listed.set(path, { from: own, ...file });
+      if (file !== undefined) listed.set(path, file);
     }
   }
-  const { fileCount } = leftFieldOf(replica, found)!;
-  const purged = Math.max(0, fileCount - listed.size - (record.packed?.length ?? 0));
-  return { ...record, listed, purged, pack: pack === undefined ? null : built.view.blobOf(pack) };
+  const purged = Math.max(0, leftFieldOf(replica, found)!.fileCount - listed.size);
+  return { listed, omitted, purged, contents: new ListedContents(replica, openOwnState) };
+}
+
+/** For a hint: a folder beside the workspace that doesn't exist, as a path from the current folder. */
+export function newFolderFor({ cwd }: Context, { location }: Repository, name: string): string {
+  const first = join(dirname(location.root), name);
+  let folder = first;
+  for (let number = 2; fs.existsSync(folder); number++) folder = `${first}-${number}`;
+  return relative(cwd, folder);
 }
 
 /** `folder` must be empty or missing, and is so again after a failure. Returns the paths, sorted. */
@@ -57,58 +90,33 @@ export async function writeOutput(
   output: JobOutput,
   folder: string,
 ): Promise<readonly string[]> {
-  const { listed, packed = [], pack } = output;
-  const blobs = [...listed.values()].flatMap(({ blob }) => blob ?? []);
-  await fetchBlobsOrThrow(context, repository, pack === null ? blobs : [...blobs, pack]);
+  const paths = [...output.listed.keys()];
+  for (const path of paths) {
+    const why = whyUnsafePath(path);
+    if (why !== null) throw new WnError('invalid', `the name ${path} ${why}`);
+  }
+  await fetchBlobsOrThrow(context, repository, [...blobsIn(output.listed).values()]);
   let made: string | undefined;
   try {
     made = fs.mkdirSync(folder, { recursive: true });
-    writeFiles(repository.replica, output, folder);
+    writeFiles(output, folder);
   } catch (error) {
-    const paths = [...listed.keys(), ...packed.map(({ path }) => path)];
-    const tops = paths.flatMap((path) =>
-      whyUnsafePath(path) ? [] : join(folder, path.split('/')[0]!),
-    );
+    const tops = new Set(paths.map((path) => join(folder, path.split('/')[0]!)));
     for (const path of made === undefined ? tops : [made])
       fs.rmSync(path, { recursive: true, force: true });
     throw toFileError(error, folder);
   }
-  return [...listed.keys(), ...packed.map(({ path }) => path)].sort();
+  return paths.sort();
 }
 
-function writeFiles(
-  replica: Replica,
-  { listed, packed = [], pack }: JobOutput,
-  folder: string,
-): void {
-  // Another device has written the record, so no path may lead out of the folder.
-  const prepare = (path: string): string => {
-    const why = whyUnsafePath(path);
-    if (why !== null) throw new WnError('invalid', `the name ${path} ${why}`);
-    fs.mkdirSync(dirname(join(folder, path)), { recursive: true });
-    return join(folder, path);
-  };
-  const contents = pack && openBlob(replica.blobs, pack);
-  let start = 0;
-  for (const file of packed) {
-    if (contents === null || !(file.size >= 0 && start + file.size <= contents.byteLength))
-      throw lacking(file.path);
-    writeNewFile(prepare(file.path), { ...file, ...contentInRange(contents, start, file.size) });
-    start += file.size;
-  }
-  const states = new Map<Moment, StateAtMoment>();
-  for (const [path, { node, from }] of listed) {
-    const state = states.getOrInsertComputed(from, () => stateAtMomentSync(replica, from));
-    const shown = renderNode(state, node, path);
-    if (shown === null) throw lacking(path);
+function writeFiles({ listed, contents }: JobOutput, folder: string): void {
+  // All folders come first, so that no link can take a folder's place and lead a file elsewhere.
+  for (const parent of new Set([...listed.keys()].map(parentPath)))
+    fs.mkdirSync(join(folder, parent), { recursive: true });
+  contents.forgetStates();
+  for (const [path, file] of listed) {
+    const shown = contents.of(path, file);
     if (shown.type !== 'symlink' || linkStaysInWorkspace(path, shown.target))
-      writeEntry(prepare(path), shown);
+      writeEntry(join(folder, path), shown);
   }
-}
-
-function lacking(path: string): WnError {
-  return new WnError('not_found', `the content of ${path} isn’t here, and no remote has it`, {
-    safe: 'nothing was written',
-    hint: 'run the command again once the job’s worker has synced',
-  });
 }

@@ -1,6 +1,7 @@
 /** Lays the outputs of the jobs in `--after` over a job's state. */
 import { WnError } from '../../core/errors.js';
-import { stateAtMomentSync, type Moment, type StateAtMoment } from '../../repo/past/api.js';
+import type { BlobRef } from '../../repo/blobs/api.js';
+import { stateAtMomentSync, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   foldersAboveAny,
@@ -13,8 +14,8 @@ import { isSameFile } from '../../tree/commit/exactFiles.js';
 import type { LoadedJob } from '../client/load.js';
 import { hasOutputs, predecessorsOf } from '../client/predecessors.js';
 import { BuildHistory, compareStates, stateOfJob, stateWithBuild } from './builds.js';
-import { listedFile, type ListedFile, type StateListing } from './listing.js';
-import { filesLeftBy, leftFieldOf } from './outputRecord.js';
+import { listedFile, listingOfRecord, type ListedFile, type StateListing } from './listing.js';
+import { filesLeftBy, leftFieldOf, packOf, whyUncommitted } from './outputRecord.js';
 
 /** How surely a job has made a file at its outputs. A worker commits no file that the workspace has already. */
 const RANK = { asGiven: 0, changed: 1, committed: 2 } as const;
@@ -26,6 +27,16 @@ interface Output {
   readonly listed: ListedFile;
 }
 
+/** The blobs in the records of these jobs. Throws `not_found` while this copy lacks a build's commit. */
+export function packsOf(replica: Replica, jobs: Iterable<LoadedJob>): readonly BlobRef[] {
+  return [...jobs]
+    .filter((found) => leftFieldOf(replica, found)?.record !== undefined)
+    .flatMap(
+      (found) =>
+        packOf(replica, found, stateAtMomentSync(replica, stateWithBuild(replica, found))) ?? [],
+    );
+}
+
 /** Throws `not_found` while this copy lacks a build, and `invalid` if unordered jobs disagree. */
 export function withHandedOn(replica: Replica, found: LoadedJob, own: StateListing): StateListing {
   const builders = [...predecessorsOf(replica, found.job.after).values()].filter(hasOutputs);
@@ -34,7 +45,7 @@ export function withHandedOn(replica: Replica, found: LoadedJob, own: StateListi
   const removed = new Set<string>();
   for (const builder of builders) {
     const earlier = predecessorsOf(replica, builder.job.after);
-    const { outputs, left, given } = outputsOf(replica, builder, stateOfJob(replica, found));
+    const { outputs, left, hasGot } = outputsOf(replica, builder, stateOfJob(replica, found));
     for (const [path, output] of outputs) {
       const others = versions.get(path) ?? [];
       const replaces = ({ by }: Output): boolean =>
@@ -51,8 +62,7 @@ export function withHandedOn(replica: Replica, found: LoadedJob, own: StateListi
         );
     // A source that is newer than the build stays, but another build's file doesn't.
     for (const [path, { type, write }] of own)
-      if (type !== 'folder' && isGone(path) && (write !== null || given.view.entry(path) !== null))
-        removed.add(path);
+      if (type !== 'folder' && isGone(path) && (write !== null || hasGot(path))) removed.add(path);
   }
   const files = new Map(
     [...versions].flatMap(([path, all]) =>
@@ -60,6 +70,10 @@ export function withHandedOn(replica: Replica, found: LoadedJob, own: StateListi
     ),
   );
   const names = new Set(files.keys());
+  // A file below a link would be written to wherever that link leads.
+  const folder = [...foldersAboveAny(names)].find((path) => names.has(path));
+  if (folder !== undefined)
+    throw new WnError('invalid', `${folder} is a file in one build, and a folder in another`);
   const listing = new Map(
     [...own].filter(([path]) => !isBelowAnyFolder(path, names) && !removed.has(path)),
   );
@@ -72,16 +86,13 @@ export function withHandedOn(replica: Replica, found: LoadedJob, own: StateListi
       up = parentPath(up)
     )
       folders.unshift(up);
-    for (const folder of folders) {
-      if (files.has(folder))
-        throw new WnError('invalid', `${folder} is a file in one build, and a folder in another`);
-      listing.set(folder, {
+    for (const each of folders)
+      listing.set(each, {
         ...file,
         type: 'folder',
         blob: null,
         shown: { type: 'folder', isPrivate: false },
       });
-    }
     listing.set(path, file);
   }
   return listing;
@@ -118,7 +129,8 @@ interface BuilderOutputs {
   readonly outputs: ReadonlyMap<string, Output>;
   /** Also has the paths that the builder has only passed on from the jobs before it. */
   readonly left: ReadonlySet<string>;
-  readonly given: StateAtMoment;
+  /** For a path that isn't in `left`: whether the builder's folder had a file there. */
+  readonly hasGot: (path: string) => boolean;
 }
 
 function outputsOf(replica: Replica, by: LoadedJob, wanted: Moment): BuilderOutputs {
@@ -131,7 +143,8 @@ function outputsOf(replica: Replica, by: LoadedJob, wanted: Moment): BuilderOutp
   // A build of other sources must not pass for current.
   const isCurrent = compareStates(replica, source, wanted) === 'same';
   const history = new BuildHistory(replica);
-  const { entries, asGiven } = filesLeftBy(replica, by, built);
+  const record = filesLeftBy(replica, by, built);
+  const { entries, asGiven } = record;
   const outputs = new Map<string, Output>();
   for (const entry of entries) {
     const { path, node } = entry;
@@ -147,7 +160,19 @@ function outputsOf(replica: Replica, by: LoadedJob, wanted: Moment): BuilderOutp
     const listed = { ...listedFile(history, given, entry.node), from: source };
     outputs.set(entry.path, { by, rank: RANK.asGiven, facts: fileFactsOf(given, entry), listed });
   }
-  if (entries.length + asGiven.length < (leftFieldOf(replica, by)?.fileCount ?? 0))
+  const recorded = listingOfRecord(by, record, built);
+  for (const [path, file] of recorded) {
+    const { type, packed, shown } = file;
+    const hash = shown?.type === 'symlink' ? shown.hash : (packed?.hash ?? '');
+    const { executable: isExecutable = false, isPrivate = false } = packed ?? {};
+    const facts = { type, hash, isExecutable, isPrivate };
+    const listed = { ...file, changedAt: isCurrent ? null : file.changedAt };
+    outputs.set(path, { by, rank: RANK.committed, facts, listed });
+  }
+  if (entries.length + asGiven.length + recorded.size < (leftFieldOf(replica, by)?.fileCount ?? 0))
     throw new WnError('invalid', `a purge has erased output files of ${by.job.name}`);
-  return { outputs, left: new Set([...outputs.keys(), ...asGiven]), given };
+  // A job that commits nothing may have got only a part of its state.
+  const removed = whyUncommitted(replica, by) === null ? null : new Set(record.removed);
+  const hasGot = (path: string): boolean => removed?.has(path) ?? given.view.entry(path) !== null;
+  return { outputs, left: new Set([...outputs.keys(), ...asGiven]), hasGot };
 }

@@ -2,11 +2,8 @@
 import { commitOfRevision, type Revision } from '../../app/results/revision.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
-import { say } from '../../core/phrase.js';
 import { commitOfStamp } from '../../repo/history/api.js';
-import { ruleAgainstNewPath } from '../../tree/scan/whyIgnored.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { Replica } from '../../repo/replica.js';
 import { describeMoment, STORED_MOMENT_CODEC, type StoredMoment } from '../../repo/tags/api.js';
@@ -17,30 +14,22 @@ const ID_CHARS = 10;
 
 /** `typed` is the revision as the user gave it. All commits made here must be flushed. Throws `usage`. */
 export function stateSpecOf(
-  repository: Repository,
+  { replica }: Repository,
   typed: string,
   revision: Revision,
   output: readonly string[],
 ): JobStateSpec {
-  const { replica } = repository;
-  for (const path of output) checkOutputPath(repository, path);
+  for (const path of output) checkOutputPath(path);
   const state = encodeStoredState(revision.tag?.state ?? describeMoment(replica, revision));
   return { revision: lastingName(replica, revision) ?? typed, state, output };
 }
 
 /** Refuses now what would make the worker throw a finished build away. */
-function checkOutputPath({ replica, own }: Repository, path: string): void {
-  const safe = 'nothing was submitted';
-  if (splitPath(path)[0]?.toLowerCase() === JOBS_FOLDER) {
-    const hint = 'choose another path for its output';
-    throw new WnError('usage', `a job may not write in ${JOBS_FOLDER}/`, { safe, hint });
-  }
-  const found = replica.view.entry(path) === null ? ruleAgainstNewPath(own.dir, path) : null;
-  if (found === null) return;
-  const { rule, line, file } = found;
-  throw new WnError('usage', `the output ${path} is ignored by ${rule}, so it couldn’t be kept`, {
-    safe,
-    hint: say`to sync it, add the line ${line} to ${file}, and run: ${wn('commit', [workspacePath(file)])}`,
+function checkOutputPath(path: string): void {
+  if (splitPath(path)[0]?.toLowerCase() !== JOBS_FOLDER) return;
+  throw new WnError('usage', `a job may not write in ${JOBS_FOLDER}/`, {
+    safe: 'nothing was submitted',
+    hint: 'choose another path for its output',
   });
 }
 

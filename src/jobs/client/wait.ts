@@ -7,8 +7,10 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { Warn } from '../../app/claims/findCurrent.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { EXIT, WnError, type ExitCode } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { newFolderFor } from '../builds/fetchOutput.js';
+import { whyUncommitted } from '../builds/outputRecord.js';
 import { isFinished, type Job } from '../model/job.js';
 import type { Context } from '../../app/workspace/context.js';
 import { interruptedError } from '../../app/workspace/failure.js';
@@ -163,7 +165,7 @@ export async function waitForJob(
   if (!isWhole) {
     await warn(say`${name}: not all of its output is here yet: ${wn('job logs', [name])}`);
   }
-  const message = job.state === 'succeeded' ? await whyOutputIsUnwritten(repository, job) : null;
+  const message = await whyOutputIsUnwritten(context, repository, ended, warn);
   if (message !== null) return { exit: EXIT.partly, message };
   return jobExitStatus(
     job,
@@ -172,10 +174,27 @@ export async function waitForJob(
   );
 }
 
-/** The caller's next step would read another file than the one that the job has built. */
-async function whyOutputIsUnwritten({ own }: Repository, job: Job): Promise<UserText | null> {
+/**
+ * The caller's next step would read another file than the one that the job has built. Outputs that are
+ * only in the job's record are no failure, so this only says where they are.
+ */
+async function whyOutputIsUnwritten(
+  context: Context,
+  repository: Repository,
+  found: LoadedJob,
+  warn: Warn,
+): Promise<UserText | null> {
+  const [{ own, replica }, { job }] = [repository, found];
   const output = job.at?.output ?? [];
-  if (output.length === 0) return null;
+  if (job.state !== 'succeeded' || output.length === 0) return null;
+  const why = whyUncommitted(replica, found);
+  if (why !== null) {
+    const to = asTyped(newFolderFor(context, repository, job.name));
+    await warn(
+      say`${job.name}: its outputs aren’t in this folder, because ${why}; to get them: ${wn('job output', [job.name], { to })}`,
+    );
+    return null;
+  }
   const { unwritten, waiting, incomplete } = await own.updateFiles();
   const paths = [...unwritten.map(({ path }) => path), ...waiting, ...incomplete].filter((path) =>
     matchesPathFilter(path, output),

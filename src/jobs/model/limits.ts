@@ -11,6 +11,11 @@ export const JOB_OUTPUT_TAIL_MAX = 128 * KIB;
 /** The changed files that a failed attempt keeps of its outputs. */
 export const JOB_FAILED_OUTPUT_BYTES_MAX = 64 * 1024 * KIB;
 export const JOB_FAILED_OUTPUT_FILES_MAX = 10_000;
+/** The changed files and links that a successful job keeps in its record. Beyond these, the job fails. */
+export const JOB_RECORDED_BYTES_MAX = 1024 * 1024 * KIB;
+export const JOB_RECORDED_FILES_MAX = 100_000;
+/** The umask of a command with `--at`, and of the output files that a worker writes. */
+export const JOB_UMASK = 0o022;
 /** The length of a worker's lease on a job. Each renewal stays in the strong log for ever. */
 export const JOB_LEASE_MS = 30_000;
 /** The latest time that a date field can hold. A job that is due later waits for ever. */

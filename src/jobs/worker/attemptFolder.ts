@@ -12,20 +12,26 @@ import {
   noteWhereJobFoldersAre,
   type JobFolder,
 } from '../../node/workDir/jobFolder.js';
+import type { BlobRef } from '../../repo/blobs/api.js';
 import type { StoredMoment } from '../../repo/tags/api.js';
 import {
   joinPath,
+  linkDestination,
+  linkStaysInWorkspace,
   matchesPathFilter,
   whyUnsafePath,
   type SkippedPath,
 } from '../../tree/paths/names.js';
+import { isIgnored } from '../../tree/scan/ruleFiles.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
 import { fileHash } from '../../tree/text/renderFile.js';
 import { blockingPath } from '../../tree/write/onDisk.js';
 import type { LoadedJob } from '../client/load.js';
+import { predecessorsOf } from '../client/predecessors.js';
 import { decodeStoredState } from '../client/storedState.js';
 import type { JobStateSpec } from '../model/job.js';
-import { withHandedOn } from '../builds/handedOn.js';
+import { JOB_UMASK } from '../model/limits.js';
+import { packsOf, withHandedOn } from '../builds/handedOn.js';
 import {
   isSameVersion,
   keepBuild,
@@ -33,7 +39,11 @@ import {
   type KeptBuild,
   type LeftOutput,
 } from './keepBuild.js';
-import type { StateListing } from '../builds/listing.js';
+import { blobsIn, type StateListing } from '../builds/listing.js';
+import type { RecordedLink } from '../builds/outputRecord.js';
+import { NoPlaceError, notKept } from './outputFiles.js';
+import { recordBuild } from './recordOutput.js';
+import { SLICE_MS } from './stateFiles.js';
 import type { WorkerContext } from './workerContext.js';
 
 /** The content of a large file follows its commit, and its submitter may have gone offline. */
@@ -45,6 +55,7 @@ const NOTED_TRY = 4;
 interface FoundOutput {
   readonly files: Map<string, BuiltFile>;
   readonly links: Set<string>;
+  readonly newLinks: Map<string, RecordedLink>;
   readonly folders: Set<string>;
   readonly unfit: SkippedPath[];
 }
@@ -86,11 +97,16 @@ export class AttemptFolder {
   }
 
   /** `missing` are the outputs at which the command has left nothing. */
-  leftOutput(): LeftOutput & { readonly missing: readonly string[] } {
-    const dir = openFolder(this.worker.context, this.made!.files);
+  async leftOutput(): Promise<LeftOutput & { readonly missing: readonly string[] }> {
+    const { context } = this.worker;
+    const { clock } = context;
+    // The command's umask decides which modes it has chosen, and so which files are private.
+    const dir = openFolder(context, this.made!.files, { umask: JOB_UMASK });
+    let pauseAtMs = clock.monotonicMs() + SLICE_MS;
     const found: FoundOutput = {
       files: new Map(),
       links: new Set(),
+      newLinks: new Map(),
       folders: new Set(),
       unfit: [],
     };
@@ -101,7 +117,12 @@ export class AttemptFolder {
       if (above !== null && above !== top)
         found.unfit.push({ path: top, why: `${above} is not a folder` });
       else if (why === null && dir.stat(top) === null) missing.push(top);
-      else this.collect(dir, top, found);
+      else
+        for (const _ of this.collect(dir, top, found)) {
+          if (clock.monotonicMs() < pauseAtMs) continue;
+          await sleep(clock, 0);
+          pauseAtMs = clock.monotonicMs() + SLICE_MS;
+        }
     }
     const all = [...found.files.values()];
     const isAsGiven = ({ version, given }: BuiltFile): boolean => isSameVersion(version, given);
@@ -111,17 +132,74 @@ export class AttemptFolder {
         : [],
     );
     const files = [...all.filter((file) => !isAsGiven(file)), ...all.filter(isAsGiven)];
-    return { ...found, files, links: [...found.links], given: new Set(given), missing };
+    const [links, newLinks] = [[...found.links], [...found.newLinks.values()]];
+    return { ...found, files, links, newLinks, given: new Set(given), missing };
+  }
+
+  /**
+   * For a successful command. Commits its outputs, or else keeps them in the job's record. `takeTurn`
+   * returns the entry that has written `TURN_FIELD`. Throws if a file can't be kept. Null after an abort.
+   */
+  async keep(takeTurn: () => Promise<number>, signal: AbortSignal): Promise<KeptBuild | null> {
+    const { worker, found } = this;
+    const output = await this.wholeOutput();
+    const why = await this.whyNeverCommitted(output);
+    if (why !== null) return this.record(output, why, signal);
+    const turn = await takeTurn();
+    try {
+      return await this.onCurrentCopy(() => keepBuild(worker, found, output, turn), signal);
+    } catch (error) {
+      if (!(error instanceof NoPlaceError)) throw error;
+      const where = error.path === undefined ? '' : `${error.path} can’t be written: `;
+      return this.record(output, where + error.why, signal);
+    }
+  }
+
+  /** Like `keep`, but never commits, and so needs no turn. `why` continues "not committed, because". */
+  async keepInRecord(why: string, signal: AbortSignal): Promise<KeptBuild | null> {
+    return this.record(await this.wholeOutput(), why, signal);
+  }
+
+  private record(output: LeftOutput, why: string, signal: AbortSignal): Promise<KeptBuild | null> {
+    return this.onCurrentCopy(() => recordBuild(this.worker, this.found, output, why), signal);
+  }
+
+  private async wholeOutput(): Promise<LeftOutput> {
+    const output = await this.leftOutput();
+    const [[unfit], [missing]] = [output.unfit, output.missing];
+    if (unfit !== undefined) throw notKept(unfit.path, unfit.why);
+    if (missing !== undefined)
+      throw new WnError('invalid', `the command ran in the top folder, and has left no ${missing}`);
+    return output;
+  }
+
+  /** Such a build takes no turn, because other jobs would wait while a large record is stored. */
+  private whyNeverCommitted({ links, newLinks, folders }: LeftOutput): Promise<string | null> {
+    const { own, replica } = this.worker.repository;
+    return this.worker.live.write(async () => {
+      await own.updateFiles();
+      const ignored = this.spec.output.find(
+        (top) => replica.view.entry(top) === null && isIgnored(own.dir, top, folders.has(top)),
+      );
+      if (ignored !== undefined) return `${ignored} is ignored`;
+      // A link from an earlier job's record is as the command got it, but not in the workspace.
+      const link =
+        newLinks[0]?.path ?? links.find((path) => this.listing.get(path)!.write !== null);
+      return link === undefined ? null : `${link} is a link`;
+    });
   }
 
   /** Tries again while other jobs come first or the anchors are away. Null after an abort. */
-  async keep(output: LeftOutput, turn: number, signal: AbortSignal): Promise<KeptBuild | null> {
-    const { worker, found } = this;
+  private async onCurrentCopy(
+    keep: () => Promise<KeptBuild>,
+    signal: AbortSignal,
+  ): Promise<KeptBuild | null> {
+    const { worker } = this;
     for (let tries = 1; !signal.aborted; tries++) {
-      // Only a current copy shows whether somebody has changed these files.
+      // Only a current copy shows whether somebody has changed these files, or has lost a right.
       const behind = await worker.catchUp().catch(rethrowIfBug);
       if (signal.aborted) break;
-      const kept = behind ?? (await keepBuild(worker, found, output, turn).catch(rethrowIfBug));
+      const kept = behind ?? (await keep().catch(rethrowIfBug));
       if (!(kept instanceof WnError)) return kept;
       const isOver = kept.code === 'not_found' && tries * ASK_AGAIN.maxMs > ARRIVAL_MS;
       if (isOver || (behind === undefined && kept.code !== 'busy' && kept.code !== 'not_found'))
@@ -159,22 +237,43 @@ export class AttemptFolder {
   }
 
   private async listIfComplete(stored: StoredMoment): Promise<StateListing> {
-    const { context, repository, live, stateFiles } = this.worker;
+    const { repository, live, stateFiles } = this.worker;
+    const { replica } = repository;
     const own = await stateFiles.list(stored);
-    const listing = await live.read(() => withHandedOn(repository.replica, this.found, own));
-    const large = [...listing].flatMap(([path, { blob }]) => (blob === null ? [] : { path, blob }));
-    const findMissing = (): typeof large =>
-      large.filter(({ blob }) => !repository.replica.view.holdsBlob(blob));
-    const blobs = (await live.read(findMissing)).map(({ blob }) => blob);
-    if (blobs.length === 0) return listing;
-    await fetchBlobs(context, repository, blobs, live.shared);
-    const [missing] = await live.read(findMissing);
-    if (missing === undefined) return listing;
-    throw new WnError('not_found', `the content of ${missing.path} hasn’t arrived here`);
+    // The list of a large record is in its blob.
+    const before = () => predecessorsOf(replica, this.found.job.after).values();
+    await this.fetchMissing(await live.read(() => packsOf(replica, before())));
+    const listing = await live.read(() => withHandedOn(replica, this.found, own));
+    const blobs = blobsIn(listing);
+    const missing = new Set(await this.fetchMissing([...blobs.values()]));
+    for (const [path, blob] of blobs)
+      if (missing.has(blob))
+        throw new WnError('not_found', `the content of ${path} hasn’t arrived here`);
+    return listing;
   }
 
-  /** A file in a new private folder counts as private, because the worker commits only files. */
-  private collect(dir: WorkDir, path: string, found: FoundOutput, isShut = false): void {
+  /** Returns the blobs that are still missing. */
+  private async fetchMissing(blobs: readonly BlobRef[]): Promise<readonly BlobRef[]> {
+    const { context, repository, live } = this.worker;
+    const findMissing = (): readonly BlobRef[] =>
+      blobs.filter((blob) => !repository.replica.view.holdsBlob(blob));
+    const missing = await live.read(findMissing);
+    if (missing.length === 0) return [];
+    await fetchBlobs(context, repository, missing, live.shared);
+    return live.read(findMissing);
+  }
+
+  /**
+   * Yields before each path, so that the caller can pause. A file in a new private folder counts as
+   * private, because the worker keeps only files.
+   */
+  private *collect(
+    dir: WorkDir,
+    path: string,
+    found: FoundOutput,
+    isShut = false,
+  ): Generator<void> {
+    yield;
     const why = path === '' ? null : whyUnsafePath(path);
     if (why !== null) return void found.unfit.push({ path, why: `its name ${why}` });
     const stat = dir.stat(path);
@@ -185,7 +284,7 @@ export class AttemptFolder {
       for (const { name, kind } of (dir.list(path) ?? []).toSorted((a, b) =>
         a.name < b.name ? -1 : 1,
       )) {
-        if (kind !== 'other') this.collect(dir, joinPath(path, name), found, shuts);
+        if (kind !== 'other') yield* this.collect(dir, joinPath(path, name), found, shuts);
         else
           found.unfit.push({
             path: joinPath(path, name),
@@ -207,10 +306,14 @@ export class AttemptFolder {
         given: version,
       });
     } else if (stat?.kind === 'symlink') {
-      const isAsGiven =
-        type === 'symlink' && fileHash(utf8(dir.readLink(path) ?? '')) === version?.hash;
-      if (isAsGiven) found.links.add(path);
-      else found.unfit.push({ path, why: 'it is a link' });
+      const target = dir.readLink(path) ?? '';
+      const staysInside =
+        target !== '' &&
+        linkStaysInWorkspace(path, target) &&
+        matchesPathFilter(linkDestination(path, target)!, this.spec.output);
+      if (type === 'symlink' && fileHash(utf8(target)) === version?.hash) found.links.add(path);
+      else if (staysInside) found.newLinks.set(path, { path, target });
+      else found.unfit.push({ path, why: 'it is a link that may lead out of the outputs' });
     } else if (stat !== null) found.unfit.push({ path, why: 'it is no regular file' });
   }
 }

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
+import { withUmask } from '../../node/disk/umask.js';
 import type { LoadedJob } from '../client/load.js';
 import {
   changesForCommandEnd,
@@ -9,12 +10,12 @@ import {
   type JobStateSpec,
   type StopReason,
 } from '../model/job.js';
+import { JOB_UMASK } from '../model/limits.js';
 import type { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { JobEnvAndOutput, JobRunner } from './attempt.js';
 import { AttemptFolder } from './attemptFolder.js';
-import { keepFailedOutput } from './failedOutput.js';
-import { notKept } from './outputFiles.js';
 import { TURN_FIELD, type KeptBuild } from './keepBuild.js';
+import { recordFailedOutput } from './recordOutput.js';
 import { toShownText } from './stepArguments.js';
 import type { WorkerContext } from './workerContext.js';
 
@@ -76,15 +77,13 @@ export class CommandRun implements JobRunner {
     return this.exit !== 0 || this.fault !== undefined || this.stopReason === 'timeout';
   }
 
-  private async keepBuild(folder: AttemptFolder): Promise<KeptBuild | null> {
-    const output = folder.leftOutput();
-    const [[unfit], [missing]] = [output.unfit, output.missing];
-    if (unfit !== undefined) throw notKept(unfit.path, unfit.why);
-    if (missing !== undefined)
-      throw new WnError('invalid', `the command ran in the top folder, and has left no ${missing}`);
-    const turn = await this.environment.writeFields({ [TURN_FIELD]: this.found.job.attempt });
-    this.ofBuild = { [TURN_FIELD]: null };
-    return folder.keep(output, turn, this.stopping.signal);
+  private keepBuild(folder: AttemptFolder): Promise<KeptBuild | null> {
+    const takeTurn = async (): Promise<number> => {
+      const turn = await this.environment.writeFields({ [TURN_FIELD]: this.found.job.attempt });
+      this.ofBuild = { [TURN_FIELD]: null };
+      return turn;
+    };
+    return folder.keep(takeTurn, this.stopping.signal);
   }
 
   private async keepAfterFailure(
@@ -97,7 +96,7 @@ export class CommandRun implements JobRunner {
       await worker.catchUp();
       // No later purge would find the outputs of a purged job.
       if (worker.repository.replica.purges.scope.nodes.has(found.node)) return;
-      this.noteKept(await keepFailedOutput(worker, found, folder.leftOutput()), note);
+      this.noteKept(await recordFailedOutput(worker, found, await folder.leftOutput()), note);
     } catch (error) {
       note(`its output files weren’t kept: ${rethrowIfBug(error).message}`);
     }
@@ -110,7 +109,10 @@ export class CommandRun implements JobRunner {
 
   private async runCommand(env: JobEnvAndOutput['env'], folder?: string): Promise<void> {
     const { print } = this.environment;
-    const command = this.worker.startCommand(this.found.job.command, env, print, folder);
+    // Under a service's umask of 077, each output would be private. The folder above is closed instead.
+    const command = withUmask(folder === undefined ? undefined : JOB_UMASK, () =>
+      this.worker.startCommand(this.found.job.command, env, print, folder),
+    );
     this.command = command;
     try {
       if (this.stopping.signal.aborted) command.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);

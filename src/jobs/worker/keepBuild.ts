@@ -13,7 +13,7 @@ import {
   type SkippedPath,
 } from '../../tree/paths/names.js';
 import { fileFactsOf } from '../../tree/text/taggedFiles.js';
-import { loadJobs, type LoadedJob } from '../client/load.js';
+import { loadJobs, readJobField, type LoadedJob } from '../client/load.js';
 import { hasOutputs, predecessorsOf } from '../client/predecessors.js';
 import { encodeStoredState } from '../client/storedState.js';
 import {
@@ -24,14 +24,22 @@ import {
   stateWithBuild,
   type StateOrder,
 } from '../builds/builds.js';
-import { commitOutputFiles, notKept, whyNotDeleted, type OutputFile } from './outputFiles.js';
+import { commitOutputFiles, NoPlaceError, whyNotDeleted, type OutputFile } from './outputFiles.js';
 import type { WorkerContext } from './workerContext.js';
 import { momentsByNode } from '../../tree/paths/nodeMoments.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { FormerPaths } from '../../tree/paths/formerPath.js';
 import type { JobFileVersion } from '../builds/listing.js';
-import { filesAt, filesLeftBy, LEFT_FIELD, storeOutputRecord } from '../builds/outputRecord.js';
+import {
+  filesAt,
+  filesLeftBy,
+  LEFT_FIELD,
+  storeOutputRecord,
+  UNCOMMITTED_FIELD,
+  whyUncommitted,
+  type RecordedLink,
+} from '../builds/outputRecord.js';
 import type { JobFieldUpdates } from '../model/job.js';
 
 /** Has the attempt that is about to commit. Jobs with one output take turns, in the order of these writes. */
@@ -57,7 +65,9 @@ export interface LeftOutput {
   readonly files: readonly BuiltFile[];
   /** The links that are as the job got them. */
   readonly links: readonly string[];
-  /** What can't be kept, such as a new link. */
+  /** The other links that stay inside the outputs. Only a job's record keeps them. */
+  readonly newLinks: readonly RecordedLink[];
+  /** What can't be kept, such as a link that leads elsewhere. */
   readonly unfit: readonly SkippedPath[];
   /** The files and links that the job got at its outputs. */
   readonly given: ReadonlySet<string>;
@@ -71,15 +81,21 @@ export interface KeptBuild {
 }
 
 /** Call it after the last commit. `left` is from `storeOutputRecord`. */
-export function recordedBuild(replica: Replica, left: string, notes: readonly string[]): KeptBuild {
+export function recordedBuild(
+  replica: Replica,
+  left: string,
+  notes: readonly string[],
+  more: JobFieldUpdates = {},
+): KeptBuild {
   const [frontier, strongIndex] = [frontierNow(replica.history), replica.strong.index];
   const now = describeMoment(replica, { frontier, strongIndex, time: 0n, strong: null });
-  return { notes, fields: { [BUILT_FIELD]: encodeStoredState(now), [LEFT_FIELD]: left } };
+  const built = encodeStoredState(now);
+  return { notes, fields: { [BUILT_FIELD]: built, [LEFT_FIELD]: left, ...more } };
 }
 
 /**
  * `turn` is the entry that has written the job's `TURN_FIELD`. Throws `busy` or `not_found` if it has to
- * be called again later, and `invalid` if the build can't be kept.
+ * be called again later, a `NoPlaceError` if only the job's record can keep the build, and else `invalid`.
  */
 export function keepBuild(
   { repository, live }: WorkerContext,
@@ -94,11 +110,13 @@ export function keepBuild(
     const rivals = new Rivals(replica, found);
     const others = rivals.otherBuilds(turn);
     const { files, links } = output;
-    const outputs = files.filter((file) => rivals.isToWrite(file));
     // A later build may have changed no file, so the files alone can't tell.
     for (const other of others) rivals.requireEarlier(other);
+    const present = filesAt(replica, found.job.at!.output);
+    rivals.requireEarlierWriters(present);
+    const outputs = files.filter((file) => rivals.isToWrite(file));
     const left = new Set([...files.map(({ path }) => path), ...links]);
-    const unleft = filesAt(replica, found.job.at!.output).filter(({ path }) => !left.has(path));
+    const unleft = present.filter(({ path }) => !left.has(path));
     const { removed, notes } = rivals.removals(repository, unleft, output.given, others);
     const written = new Set(outputs.map(({ path }) => path));
     const asGiven = files.flatMap(({ path, version }) =>
@@ -115,11 +133,18 @@ export function keepBuild(
       foreign,
       asGiven: [...asGiven, ...links],
     });
-    return recordedBuild(replica, record, [
+    const lines = [
       ...outputs.map(({ path }) => `committed ${path}`),
       ...removed.map((path) => `deleted ${path}`),
       ...notes,
-    ]);
+    ];
+    const isAfterRecord = readJobField(replica, found.node, UNCOMMITTED_FIELD) !== null;
+    return recordedBuild(
+      replica,
+      record,
+      lines,
+      isAfterRecord ? { [UNCOMMITTED_FIELD]: null } : {},
+    );
   });
 }
 
@@ -154,7 +179,7 @@ class Rivals {
     for (const { job } of [found, ...this.predecessors]) this.orders.set(job.id, 'earlier');
   }
 
-  /** The jobs that have built at these outputs since. Throws `busy` while one has its turn. */
+  /** The jobs that have committed builds at these outputs since. Throws `busy` while one has its turn. */
   otherBuilds(turn: number): readonly LoadedJob[] {
     const { replica, found } = this;
     const others: LoadedJob[] = [];
@@ -165,11 +190,20 @@ class Rivals {
       if (job.claimed && turnOf(replica, other) < turn)
         throw new WnError('busy', `${job.name} is committing its build`);
       if (job.state !== 'succeeded' || this.hasEndedBefore(other)) continue;
+      if (whyUncommitted(replica, other) !== null) continue;
       // Its commit may arrive after its result.
       stateWithBuild(replica, other);
       others.push(other);
     }
     return others;
+  }
+
+  /** Only its files still lead to a job that was cleared away. */
+  requireEarlierWriters(present: readonly ViewEntry[]): void {
+    for (const { node } of present) {
+      const builder = this.builderSince(node);
+      if (builder !== null) this.requireEarlier(builder);
+    }
   }
 
   isToWrite({ path, version, given }: BuiltFile): boolean {
@@ -182,7 +216,7 @@ class Rivals {
     if (entry !== null && this.history.onlyBuilder(entry.node) === 'release') return true;
     if (entry !== null && isSameVersion(version, given)) this.requireNoLaterBuild(entry.node, path);
     const builder = entry && this.builderSince(entry.node);
-    const order = builder && this.requireEarlier(builder, path);
+    const order = builder && this.requireEarlier(builder);
     // A job of the same state has made that version, and this one has only left the file alone.
     if (order === 'same' && isSameVersion(version, given)) return false;
     if (
@@ -191,11 +225,11 @@ class Rivals {
     )
       return true;
     if (entry === null || !this.isInState(entry.node))
-      throw notKept(path, 'somebody has changed it since the job’s revision');
+      throw new NoPlaceError(`somebody has changed ${path} since the job’s revision`);
     // The job has got another version from a job before it.
     const [giver] = given === undefined ? [] : this.giversOf(path);
     if (giver === undefined || this.history.lastWrite(replica, entry.node) !== null) return true;
-    throw notKept(path, `somebody has changed it since ${giver.job.name} has built it`);
+    throw new NoPlaceError(`somebody has changed ${path} since ${giver.job.name} has built it`);
   }
 
   /** Jobs of one state, as in a matrix, may each empty their folder, and still keep each other's files. */
@@ -227,7 +261,7 @@ class Rivals {
     const [removed, notes]: [string[], string[]] = [[], []];
     for (const { path, node } of unleft.filter((entry) => !ofSiblings.has(entry.path))) {
       const builder = this.builderSince(node);
-      const order = builder && this.requireEarlier(builder, path);
+      const order = builder && this.requireEarlier(builder);
       // The command has never seen this file. It goes only if this job replaces that whole output.
       const isReplaced = (top: string): boolean =>
         matchesPathFilter(path, [top]) && found.job.at!.output.includes(top);
@@ -270,7 +304,7 @@ class Rivals {
         ),
       );
     if (this.isOwnOrBefore(builder) || givers.some(isAsNew)) return;
-    throw notKept(path, `${builder.job.name} has replaced the build of ${givers[0]!.job.name}`);
+    throw new NoPlaceError(`${builder.job.name} has replaced the build of ${givers[0]!.job.name}`);
   }
 
   private isOwnOrBefore({ node }: LoadedJob): boolean {
@@ -286,15 +320,13 @@ class Rivals {
     return builder?.job.at == null ? null : builder;
   }
 
-  requireEarlier(other: LoadedJob, path?: string): StateOrder {
+  requireEarlier(other: LoadedJob): StateOrder {
     const { replica, state } = this;
     const order = this.orders.getOrInsertComputed(other.job.id, () =>
       compareStates(replica, stateOfJob(replica, other), state),
     );
     if (order === 'earlier' || order === 'same') return order;
-    const why = `${other.job.name} has built a ${order} state`;
-    if (path !== undefined) throw notKept(path, why);
-    throw new WnError('invalid', `its files can’t be kept: ${why}`);
+    throw new NoPlaceError(`${other.job.name} has built a ${order} state`);
   }
 
   /** True if the other job had ended in this job's state, which so has the other's state. */

@@ -2,6 +2,7 @@
 import { WnError, rethrowIfBug, adviceOf } from '../../core/errors.js';
 import { hlcMs, stampTime } from '../../core/model/hlc.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { withUmask } from '../../node/disk/umask.js';
 import { joinPath, parentPath, splitPath, whyUnsafePath } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
@@ -14,6 +15,7 @@ import { mayDeletePath, mayWritePath } from '../client/submitterRights.js';
 import type { ModuleOutputFile, Program } from '../engine/engine.js';
 import { piecesOf, type BytesOrPieces } from '../engine/fileContent.js';
 import { JOBS_FOLDER } from '../model/job.js';
+import { JOB_UMASK } from '../model/limits.js';
 import type { WorkerContext } from './workerContext.js';
 import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
@@ -28,6 +30,19 @@ export interface OutputFile extends ModuleOutputFile {
   readonly executable?: boolean;
   /** If false, a file that is private in the workspace stays so. */
   readonly isPrivate?: boolean;
+}
+
+/** Other files are in the way of an output, or its path is ignored. A job's record can still keep it. */
+export class NoPlaceError extends WnError {
+  constructor(
+    readonly why: string,
+    readonly path?: string,
+  ) {
+    super(
+      'invalid',
+      `${path === undefined ? 'its files' : `its file ${path}`} can’t be kept: ${why}`,
+    );
+  }
 }
 
 /** Like `commitOutputFiles`, with the lock. Returns the files' paths in the workspace. */
@@ -70,15 +85,23 @@ export async function commitOutputFiles(
   const submitter = submitterOf(replica, found.node);
   const freed = new Set([...removals.files, ...removals.folders]);
   for (const output of outputs) {
+    const { path } = output;
+    const refusal = whyForbiddenPath(path) ?? whyNoRightTo(replica, submitter, path);
+    if (refusal !== null) throw notKept(path, refusal);
     const why =
-      whyNoPlaceForFile(repository, output.path, freed) ??
-      whyNoRightTo(replica, submitter, output.path) ??
-      (freed.has(output.path)
-        ? null
-        : whyWorkWouldBeLost(repository, output, found.job.submittedMs));
-    if (why !== null) throw notKept(output.path, why);
+      whyNoPlaceForFile(repository, path, freed) ??
+      (freed.has(path) ? null : whyWorkWouldBeLost(repository, output, found.job.submittedMs));
+    if (why !== null) throw new NoPlaceError(why, path);
   }
   await writeAllOrNone(repository, found, outputs, removals);
+}
+
+export function whyForbiddenPath(path: string): string | null {
+  const why = whyUnsafePath(path);
+  if (why !== null) return `its name ${why}`;
+  // Otherwise one job could change another, and the worker's signature would vouch for the change.
+  const isOfJobs = splitPath(path)[0]?.toLowerCase() === JOBS_FOLDER;
+  return isOfJobs ? `a job may not write in ${JOBS_FOLDER}/` : null;
 }
 
 export function whyNoRightTo(
@@ -126,10 +149,12 @@ async function writeAllOrNone(
     for (const output of outputs) {
       const undo = prepareUndo(repository, output);
       const { path, data, executable, isPrivate } = output;
-      own.dir.write(path, piecesOf(data), {
+      const mode = {
         ...(executable !== undefined && { executable }),
         ...(isPrivate && { isPrivate }),
-      });
+      };
+      // Under a service's umask of 077, the commit would take each new file and folder for private.
+      withUmask(JOB_UMASK, () => own.dir.write(path, piecesOf(data), mode));
       undos.push([output, undo]);
     }
     // The job made these files on purpose, so the size limit for new files doesn't apply.
@@ -185,11 +210,7 @@ function whyNoPlaceForFile(
   path: string,
   freed: ReadonlySet<string>,
 ): string | null {
-  const why = whyUnsafePath(path);
-  if (why !== null) return `its name ${why}`;
   const names = splitPath(path);
-  // Otherwise one job could change another, and the worker's signature would vouch for the change.
-  if (names[0]?.toLowerCase() === JOBS_FOLDER) return `a job may not write in ${JOBS_FOLDER}/`;
   for (let depth = 1; depth <= names.length; depth++) {
     const part = names.slice(0, depth).join('/');
     const wanted = part === path ? 'file' : 'folder';

@@ -4,27 +4,26 @@
  */
 import * as fs from 'node:fs';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
-import { WnError } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { withUmask } from '../../node/disk/umask.js';
 import {
   possiblyDifferingNodes,
   stateAtMomentSync,
-  type Moment,
   type StateAtMoment,
 } from '../../repo/past/api.js';
 import { momentOfState, type StoredMoment } from '../../repo/tags/api.js';
 import { linkStaysInWorkspace } from '../../tree/paths/names.js';
-import { renderNode, type RenderedNode } from '../../tree/text/renderFile.js';
+import type { RenderedNode } from '../../tree/text/renderFile.js';
 import { isOnlyOfJobs } from '../builds/builds.js';
 import { fileDates } from '../builds/fileDates.js';
-import { listingOf, writeEntry, type ListedFile, type StateListing } from '../builds/listing.js';
+import { ListedContents, listingOf, writeEntry, type StateListing } from '../builds/listing.js';
+import { JOB_UMASK } from '../model/limits.js';
 
 const CACHED_BYTES_MAX = 64 * 1024 * 1024;
 const CACHED_MS = 5 * 60_000;
 /** Then the worker renews its claims, and serves its other jobs. */
-const SLICE_MS = 200;
+export const SLICE_MS = 200;
 
 interface CachedState {
   readonly state: StateAtMoment;
@@ -70,23 +69,19 @@ export class StateFiles {
     signal: AbortSignal,
   ): Promise<readonly string[]> {
     const outside = new Set<string>();
-    const { clock, umask } = this.live.context;
+    const { clock } = this.live.context;
     const { replica } = this.live.repository;
     const entries = listing.entries();
     const dates = await this.live.read(() => fileDates(replica, listing, outputs));
     let room = CACHED_BYTES_MAX;
+    const contents = new ListedContents(replica, () => this.open(stored));
     const writeSlice = (): boolean => {
-      const states = new Map<Moment | undefined, StateAtMoment>();
-      const stateOf = ({ from }: ListedFile): StateAtMoment =>
-        states.getOrInsertComputed(from, () =>
-          from ? stateAtMomentSync(replica, from) : this.open(stored),
-        );
+      contents.forgetStates();
       for (const untilMs = clock.monotonicMs() + SLICE_MS; clock.monotonicMs() < untilMs;) {
         const next = entries.next();
         if (next.done === true) return false;
         const [path, file] = next.value;
-        const shown = file.shown ?? renderNode(stateOf(file), file.node, path);
-        if (shown === null) throw new WnError('not_found', `the content of ${path} isn’t here`);
+        const shown = contents.of(path, file);
         if (shown.type === 'symlink' && !linkStaysInWorkspace(path, shown.target))
           outside.add(path);
         else writeEntry(`${folder}/${path}`, shown, dates.get(path));
@@ -102,8 +97,8 @@ export class StateFiles {
       return true;
     };
     try {
-      fs.mkdirSync(folder);
-      while (!signal.aborted && (await this.live.read(() => withUmask(umask, writeSlice))))
+      withUmask(JOB_UMASK, () => fs.mkdirSync(folder));
+      while (!signal.aborted && (await this.live.read(() => withUmask(JOB_UMASK, writeSlice))))
         await sleep(clock, 0);
       // Each new entry has changed the time of its folder.
       for (const [path, ms] of signal.aborted ? [] : dates)

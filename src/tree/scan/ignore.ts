@@ -12,7 +12,7 @@ import {
   IGNORE_PATTERNS_MAX,
 } from '../../core/limits.js';
 import type { OuterIgnoreFile } from '../../core/ports.js';
-import { baseName, isGitOrWnName, splitPath } from '../paths/names.js';
+import { baseName, isGitOrWnName, joinPath, splitPath } from '../paths/names.js';
 import {
   compilePatterns,
   isPatternWithinLimits,
@@ -130,6 +130,23 @@ export class IgnoreRules {
         return !new IgnoreRules([alone], options).ignoresAll();
       });
       return levelOf(folder, outside, some, options);
+    });
+    return new IgnoreRules(levels, options);
+  }
+
+  /**
+   * Drops each line that ignores `path`, a folder above it, or every name in it, as `dist/*` does. For a
+   * folder, call it on the rules inside that folder.
+   */
+  withoutRulesFor(path: string, isFolder: boolean): IgnoreRules {
+    const { options } = this;
+    const probe = isFolder ? joinPath(path, ANY_NAME) : path;
+    const levels = this.levels.map(({ folder, outside, lines, isSyncthing }): Level => {
+      const levelWith = (some: readonly string[]): Level =>
+        isSyncthing
+          ? syncthingLevelOf(folder, some, options)
+          : levelOf(folder, outside, some, options);
+      return levelWith(lines.filter((line) => matchIn(levelWith([line]), probe, false) !== true));
     });
     return new IgnoreRules(levels, options);
   }

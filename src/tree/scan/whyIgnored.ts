@@ -1,4 +1,5 @@
 /** Names the rule that keeps a path out, for a user who asks about that path. */
+import { memoize } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { holdsRepository, INNER_REPOSITORY } from '../../core/innerRepository.js';
 import type { WorkDir } from '../../core/ports.js';
@@ -71,21 +72,36 @@ function whyIgnored(dir: WorkDir, { entries }: TrackedPaths, path: string): User
   return null;
 }
 
-/** The rule that would ignore a new file or folder at this path, and the line that overrides it. */
-export function ruleAgainstNewPath(
+/**
+ * Returns a function that names the rule against a new file at or below `top`, or gives null. The rules
+ * that ignore `top` itself don't count. Reads the ignore files of each folder once.
+ */
+export function ruleFinderBelow(
   dir: WorkDir,
-  path: string,
-): Readonly<Record<'rule' | 'line' | 'file', string>> | null {
-  let rules = IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase() }, dir.outerRules());
-  let at = '';
-  for (const name of splitPath(path)) {
-    rules = rulesInFolder(dir, at, rules);
-    at = joinPath(at, name);
-    const rule = rules.ruleFor(at, true);
-    if (rule === null) continue;
-    return { rule: `the rule ${rule.pattern} in ${sourceOf(dir, rule)}`, ...includingLine(at) };
-  }
-  return null;
+  top: string,
+  isFolder: boolean,
+): (path: string) => string | null {
+  const first = isFolder ? top : parentPath(top);
+  let outer = IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase() }, dir.outerRules());
+  const names = splitPath(first);
+  for (let depth = 0; depth <= names.length; depth++)
+    outer = rulesInFolder(dir, names.slice(0, depth).join('/'), outer);
+  const lifted = top === '' ? outer : outer.withoutRulesFor(top, isFolder);
+  /** The rules inside a folder, or the name of the rule that ignores the folder. */
+  const inside = memoize(Infinity, (folder: string): IgnoreRules | string => {
+    if (folder === first) return lifted;
+    const above = inside(parentPath(folder));
+    if (typeof above === 'string') return above;
+    return ruleName(above, folder, true) ?? rulesInFolder(dir, folder, above);
+  });
+  const ruleName = (rules: IgnoreRules, path: string, isAFolder: boolean): string | null => {
+    const rule = rules.ruleFor(path, isAFolder);
+    return rule && `the rule ${rule.pattern} in ${sourceOf(dir, rule)}`;
+  };
+  return (path) => {
+    const rules = inside(parentPath(path));
+    return typeof rules === 'string' ? rules : ruleName(rules, path, false);
+  };
 }
 
 function whyFolderRefused(dir: WorkDir, folder: string): string | null {
@@ -95,13 +111,9 @@ function whyFolderRefused(dir: WorkDir, folder: string): string | null {
 }
 
 /** The last line of the nearest `.wnignore` overrides every other rule. */
-function includingLine(path: string): Readonly<Record<'line' | 'file', string>> {
-  const line = `!${patternOfPath(baseName(path))}`;
-  return { line, file: joinPath(parentPath(path), WN_IGNORE) };
-}
-
 function includeHint(path: string): string {
-  const { line, file } = includingLine(path);
+  const line = `!${patternOfPath(baseName(path))}`;
+  const file = joinPath(parentPath(path), WN_IGNORE);
   return `to sync it, add the line ${line} to ${file}`;
 }
 

@@ -168,21 +168,59 @@ describe('a job’s files', function () {
     assert.equal(textOf(join(desk.root, 'built')), 'newer\n');
   });
 
-  for (const [why, script, at = 'HEAD'] of [
-    [/client can’t be kept: somebody has changed it/, 'echo mine > client', 'one'],
-    [/added can’t be kept: job\d+ has built a later state/, 'echo mine > added', 'one'],
+  for (const [why, script] of [
     [/b can’t be kept: it is a link/, 'ln -s /etc/hostname b'],
+    [/b can’t be kept: it is a link/, 'ln -s .git b'],
     [/\.env can’t be kept: it looks like/, 'echo KEY=1 > .env'],
     [/may not write in jobs/, 'mkdir jobs; touch jobs/x.md'],
     [/reserved for Git or wn/, 'mkdir .git; touch .git/config'],
     [/the command failed/, 'exit 1'],
   ] as const) {
     it(`aren’t committed at all after: ${script}`, async () => {
-      const { state, reason } = await run(`echo a > a; ${script}`, '--at', at, '--output', '.');
+      const { state, reason } = await run(`echo a > a; ${script}`, '--at', 'HEAD', '--output', '.');
       assert.equal(state, 'failed');
       assert.match(String(reason), why);
       await desk.json(['sync']);
       for (const { root } of [desk, host]) assert.ok(!fs.existsSync(join(root, 'a')));
+    });
+  }
+
+  for (const [why, path] of [
+    [/because somebody has changed client|has built a later state/, 'client'],
+    [/because job\d+ has built a later state/, 'added'],
+  ] as const) {
+    it(`stay in the record if ${path} has changed since their revision`, async () => {
+      const script = `echo a > a; echo mine > ${path}`;
+      const { state, output } = await run(script, '--at', 'one', '--output', 'a', '--output', path);
+      assert.equal(state, 'succeeded');
+      assert.match(output, why);
+      const after = await run(`cat a ${path}`, '--at', 'HEAD', '--after', `job${jobs}`);
+      assert.equal(after.output, 'a\nmine\n');
+      for (const { root } of [desk, host]) {
+        assert.ok(!fs.existsSync(join(root, 'a')));
+        assert.notEqual(textOf(join(root, path)), 'mine\n');
+      }
+    });
+  }
+
+  it('in a record have their links and modes, so an installed program runs', async () => {
+    const script = `mkdir -p mods/.bin mods/tool; cd mods; echo 'echo ran' > tool/cli; chmod +x tool/cli
+      ln -s ../tool/cli .bin/tool; echo 1 > own; chmod 600 own`;
+    assert.equal((await run(script, '--at', 'HEAD', '--output', 'mods')).state, 'succeeded');
+    const test = 'mods/.bin/tool; ls -l mods/own mods/tool/cli | cut -c1-10';
+    const { output } = await run(test, '--at', 'HEAD', '--after', `job${jobs}`);
+    assert.equal(output, 'ran\n-rw-------\n-rwxr-xr-x\n');
+  });
+
+  for (const [why, script] of [
+    [/at most 1024 MiB/, 'dd if=/dev/null of=large bs=1 seek=1073741825'],
+    [/at most 100000 files/, 'seq 100000 | xargs touch'],
+  ] as const) {
+    it(`fail the job beyond a record’s limit: ${script}`, async () => {
+      const build = `mkdir over; cd over; ln -s . link; ${script}`;
+      const { state, reason } = await run(build, '--at', 'HEAD', '--output', 'over');
+      assert.equal(state, 'failed');
+      assert.match(String(reason), why);
     });
   }
 
@@ -224,10 +262,10 @@ describe('a job’s files', function () {
     await run('echo 2 > pack/app', ...build);
     await desk.json(['sync']);
     const signed = await run('touch pack/sum', ...build, '--after', first);
-    assert.match(String(signed.reason), /pack\/app can’t be kept: \w+ has replaced the build of/);
+    assert.match(signed.output, /didn’t commit them, because \w+ has replaced the build of/);
     await commit(desk, { 'pack/app': 'mine\n' });
     const changed = await run('echo more >> pack/app', ...build, '--after', first);
-    assert.match(String(changed.reason), /pack\/app can’t be kept: somebody has changed it/);
+    assert.match(changed.output, /didn’t commit them, because somebody has changed pack\/app/);
     await desk.json(['sync']);
     assert.equal(textOf(join(desk.root, 'pack/app')), 'mine\n');
     const again = await desk.run(['job', 'submit', '--name', first, ...build, '--', 'true']);
@@ -300,6 +338,23 @@ describe('a job’s files', function () {
     assert.equal(textOf(join(host.root, 'list.txt')), merged);
     const metrics = await (await fetch(/http:\S+metrics/.exec(worker.log)![0])).text();
     assert.match(metrics, /^wn_worker_unwritten_file\{path="list.txt"\} 1$/m);
+  });
+
+  it('are private as outputs only by the command’s choice, whatever the worker’s umask', async () => {
+    const before = process.umask(0o077);
+    await restartWorker('SIGTERM').finally(() => process.umask(before));
+    await commit(desk, { 'web/given': 'typed\n', 'web/edited': 'typed\n' });
+    const script = `umask; ls -ld .. | cut -c1-10; mkdir web/new; cp -p client web/new/copy
+      echo 1 | tee web/new/page web/edited web/key > web/group; chmod 600 web/key; chmod 640 web/group`;
+    const { output } = await run(script, '--at', 'HEAD', '--output', 'web');
+    assert.match(output, /^0022\ndrwx------\n/);
+    await desk.json(['sync']);
+    await desk.json(['job', 'output', `job${jobs}`, '--to', join(top, 'written')]);
+    const paths = ['given', 'edited', 'new', 'new/copy', 'new/page', 'key', 'group'];
+    for (const root of [desk.root, join(top, 'written')]) {
+      const closed = paths.filter((path) => !(fs.statSync(join(root, 'web', path)).mode & 0o004));
+      assert.deepEqual(closed, ['key', 'group']);
+    }
   });
 
   it('are all that a confined command can change', async function () {

@@ -91,5 +91,8 @@ export function spawn(
 function build(cwd: string, args: readonly string[]): void {
   const only = args.find((word) => word.startsWith('only='))?.slice('only='.length) ?? '';
   if (args.includes('clean')) rmSync(resolve(cwd, 'dist'), { recursive: true, force: true });
-  cpSync(resolve(cwd, 'src', only), resolve(cwd, 'dist', only), { recursive: true });
+  cpSync(resolve(cwd, 'src', only), resolve(cwd, 'dist', only), {
+    recursive: true,
+    verbatimSymlinks: true,
+  });
 }
