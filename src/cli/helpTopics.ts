@@ -298,6 +298,8 @@ export const HELP_TOPICS: readonly HelpTopic[] = [
       'Without --wait, a job leaves with the next sync. A build must see one version of the files, so ' +
         'give it a fresh folder with exactly the committed ones:',
       ['desk$ wn job submit --at HEAD --wait -- echo Building'],
+      'A trigger does that for each change. wn status and wn log show the results:',
+      ['desk$ wn job submit --name ci --on . -- echo Testing'],
     ],
   },
 ];

@@ -36,7 +36,7 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     'worker runs a job. If that worker dies, another takes the job when the claim expires.\n\n' +
     'A worker runs only jobs from devices with the right execute, and reports others. Its own ' +
     'device needs that right, too.\n\n' +
-    'The command gets the worker’s environment, and WN_JOB, WN_ATTEMPT, WN_TASK and WN_TOKEN. Its ' +
+    'The command gets the worker’s environment, and WN_JOB, WN_ATTEMPT, WN_TASK and WN_TOKEN. A trigger’s run also gets WN_RUN and WN_REVISION. Its ' +
     'log has a mask in place of the worker’s secret variables. The ' +
     'worker also syncs with the remotes, as wn sync --follow does. If an anchor decides, it hands ' +
     'out the jobs. A command then finds its own job at WN_TASK. The worker first fetches the other files ' +

@@ -68,7 +68,7 @@ export async function approveAsPrinted(machine: SimMachine) {
 }
 
 export async function revoke(ann: SimMachine, other: SimMachine, ...flags: string[]) {
-  const { device } = await other.ok('device', 'show');
-  await ann.ok('revoke', device, ...flags);
+  const [{ device }] = (await other.ok('device', 'list')).items;
+  await ann.ok('device', 'revoke', device, ...flags);
   await ann.run('sync');
 }

@@ -1,11 +1,25 @@
 /** Triggers on an ordinary day. `triggers.property.test.ts` crosses them with faults. */
 import assert from 'node:assert/strict';
 import { inWorld } from './load.js';
-import { approveAsPrinted, BUCKET, commitAndSync, GIT_HOST, revoke, startTeam, triggerOf } from './triggerTeam.js';
+import type { SimMachine } from './world.js';
+import {
+  approveAsPrinted,
+  BUCKET,
+  commitAndSync,
+  GIT_HOST,
+  revoke,
+  startTeam,
+  triggerOf,
+} from './triggerTeam.js';
 
 const CI = ['job', 'submit', '--name', 'ci', '--on', 'src', '--on', 'Makefile'];
 const LOOK = ['--', 'look', '1'];
 const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
+
+async function onScreen(machine: SimMachine, ...line: string[]): Promise<string> {
+  const terminal = { hasStdout: true, answers: [] };
+  return (await machine.startWith({ cwd: machine.folder, env: {}, terminal }, line).wait()).text;
+}
 
 describe('a trigger', () => {
   for (const decider of [1, BUCKET, GIT_HOST])
@@ -26,7 +40,10 @@ describe('a trigger', () => {
           ],
         );
         assert.equal(looks()[1]!.env!['WN_REVISION'], commit.slice(0, 10));
-        assert.match(await ann.text('status'), /trigger ci: ci-2 has succeeded; the next run waits for a change of src, Makefile/);
+        assert.match(
+          await ann.text('status'),
+          /trigger ci: ci-2 has succeeded; the next run waits for a change of src, Makefile/,
+        );
       }));
 
   it('marks each commit with its first run, and hides the records of runs at a terminal', () =>
@@ -46,11 +63,11 @@ describe('a trigger', () => {
       assert.deepEqual(results('write bad'), [{ job: 'ci-2', state: 'failed' }]);
       assert.equal(results('write elsewhere'), undefined);
       assert.deepEqual(results('repair'), [{ job: 'ci-3', state: 'succeeded' }]);
-      const screen = await ann.onTerminal('log');
+      const screen = await onScreen(ann, 'log');
       assert.match(screen.split('\n')[0]!, /repair {2}\[ci-3 succeeded\]/);
       assert.doesNotMatch(screen, /jobs\/ci-\d/);
-      assert.match(await ann.onTerminal('log', '--all'), /jobs\/ci-3/);
-      assert.match(await ann.onTerminal('log', 'jobs/ci-3.md'), /jobs\/ci-3/);
+      assert.match(await onScreen(ann, 'log', '--all'), /jobs\/ci-3/);
+      assert.match(await onScreen(ann, 'log', 'jobs/ci-3.md'), /jobs\/ci-3/);
       assert.equal((await ann.ok('show', 'HEAD')).msg, 'repair');
     }));
 
@@ -64,11 +81,14 @@ describe('a trigger', () => {
       assert.equal((await ann.ok('sync')).failedRuns, undefined);
       assert.equal((await ann.run('status', '--check')).exit, 0);
       const mailed = async () => {
-        const run = bob.start('schedule', 'run');
+        const run = bob.start('schedule', 'run', '--quiet');
         await run.wait();
         return run.output;
       };
-      assert.match(await mailed(), /the run ci-2 has failed on \w{10}; to see why: wn .*job logs ci-2/);
+      assert.match(
+        await mailed(),
+        /the run ci-2 has failed on \w{10}; to see why: wn .*job logs ci-2/,
+      );
       assert.equal(await mailed(), '');
       assert.equal((await bob.ok('sync')).failedRuns, undefined);
     }));
@@ -103,10 +123,21 @@ describe('a trigger', () => {
       await settle();
       await commitAndSync(bob, 'Makefile', 'evil\n');
       await ann.run('sync');
-      await ann.ok('job', 'submit', '--name', 'other', '--queue', 'none', '--at', 'HEAD', '--', 'true');
+      await ann.ok(
+        'job',
+        'submit',
+        '--name',
+        'other',
+        '--queue',
+        'none',
+        '--at',
+        'HEAD',
+        '--',
+        'true',
+      );
       await ann.run('sync');
       await bob.run('sync');
-      const [, state] = /^ +state: (.*)$/m.exec(bob.read('jobs/other.md'))!;
+      const [, state] = /\bstate: "?([\w-]{30,})/.exec(bob.read('jobs/other.md'))!;
       for (const field of ['approved', 'seen']) {
         await bob.ok('set', 'jobs/ci.md', `${field}=${state}`, '--strong');
         await settle();
@@ -153,7 +184,10 @@ describe('a trigger', () => {
       await bob.run('sync');
       await settle();
       assert.equal((await triggerOf(ann)).state, 'unapproved');
-      assert.deepEqual(looks().map(({ files }) => files), [{ 'web/src/page': 'good\n' }]);
+      assert.deepEqual(
+        looks().map(({ files }) => files),
+        [{ 'web/src/page': 'good\n' }],
+      );
     }));
 
   it('builds a late offline commit, but no state with a conflict', () =>
@@ -212,14 +246,37 @@ describe('a trigger', () => {
       const { WN_TOKEN, WN_CLAIM } = looks()[0]!.env!;
       const shell = { cwd: worker.folder, env: { WN_TOKEN: WN_TOKEN!, WN_CLAIM: WN_CLAIM! } };
       for (const level of [[], ['--strong']])
-        assert.equal((await worker.startWith(shell, ['set', 'notes.md', `n${level.length}=1`, ...level]).wait()).exit, 0);
-      await ann.ok('job', 'submit', '--at', 'HEAD', '--output', 'dist', '--wait', '--', 'build', '0');
+        assert.equal(
+          (
+            await worker
+              .startWith(shell, ['set', 'notes.md', `n${level.length}=1`, ...level])
+              .wait()
+          ).exit,
+          0,
+        );
+      await ann.ok(
+        'job',
+        'submit',
+        '--at',
+        'HEAD',
+        '--output',
+        'dist',
+        '--wait',
+        '--',
+        'build',
+        '0',
+      );
       await settle(MINUTE_MS);
       assert.equal(looks().length, 1);
       await ann.ok('set', 'notes.md', 'n1=2', '--strong');
       await settle(MINUTE_MS);
       assert.equal(looks().length, 2);
-      assert.deepEqual(Object.keys(looks()[1]!.files!), ['Makefile', 'dist/app', 'notes.md', 'src/app']);
+      assert.deepEqual(Object.keys(looks()[1]!.files!), [
+        'Makefile',
+        'dist/app',
+        'notes.md',
+        'src/app',
+      ]);
     }));
 
   it('keeps a run’s outputs out of the shared folder', () =>
@@ -241,7 +298,7 @@ describe('a trigger', () => {
       const before = await commitAndSync(ann, 'notes.md', 'before\n');
       await commitAndSync(bob, 'src/extra', 'from Bob\n');
       await settle();
-      await revoke(ann, bob, '--since', before, '--yes');
+      await revoke(ann, bob, '--since', before);
       await settle();
       assert.deepEqual(Object.keys(looks().at(-1)!.files!), ['Makefile', 'src/app', 'src/key']);
       await ann.run('purge', 'src/key', '--yes');
@@ -256,13 +313,13 @@ describe('a trigger', () => {
       await eve.ok(...CI, ...LOOK);
       await settle();
       await workers[0]!.stop();
-      await revoke(ann, world.machine('w0'), '--yes');
+      await revoke(ann, world.machine('w0'));
       (await add('w1', 'write,strong,execute')).start('worker');
       await commitAndSync(ann, 'src/app', 'two\n');
       await settle();
       assert.equal(looks().at(-1)!.files!['src/app'], 'two\n');
       const count = looks().length;
-      await revoke(ann, eve, '--yes');
+      await revoke(ann, eve);
       await commitAndSync(ann, 'src/app', 'three\n');
       await settle();
       assert.equal(looks().length, count);
@@ -283,7 +340,10 @@ describe('a trigger', () => {
       assert.deepEqual((await ann.ok('job', 'cancel', 'ci')).descendants, ['ci-1']);
       await commitAndSync(ann, 'src/app', 'two\n');
       await settle(MINUTE_MS);
-      assert.deepEqual(looks().map(({ signal }) => signal), ['SIGTERM']);
+      assert.deepEqual(
+        looks().map(({ signal }) => signal),
+        ['SIGTERM'],
+      );
       await ann.ok('job', 'retry', 'ci');
       await settle();
       assert.equal(looks().at(-1)!.files!['src/app'], 'two\n');
@@ -299,7 +359,10 @@ describe('a trigger', () => {
       assert.equal(ann.has('jobs/ci-1.md'), false);
       await commitAndSync(ann, 'src/app', 'two\n');
       await settle(2 * MINUTE_MS);
-      assert.deepEqual(looks().map(({ env }) => env!['WN_RUN']), ['1', '3']);
+      assert.deepEqual(
+        looks().map(({ env }) => env!['WN_RUN']),
+        ['1', '3'],
+      );
       assert.match(await ann.text('log'), /write two {2}\[ci-3 succeeded\]/);
     }));
 
@@ -316,12 +379,25 @@ describe('a trigger', () => {
     inWorld(async (world) => {
       const { ann, bob, workers, looks, settle } = await startTeam(world);
       const soon = new Date(world.clock.wallMs() + 3 * MINUTE_MS).toTimeString().slice(0, 5);
-      await ann.ok('job', 'submit', '--name', 'nightly', '--daily', soon, '--trust-writers', ...LOOK, 'fail');
+      await ann.ok(
+        'job',
+        'submit',
+        '--name',
+        'nightly',
+        '--daily',
+        soon,
+        '--trust-writers',
+        ...LOOK,
+        'fail',
+      );
       await commitAndSync(bob, 'src/app', 'two\n');
       await world.advance(MINUTE_MS);
       assert.equal(looks().length, 0);
       await world.advance(4 * MINUTE_MS);
-      assert.deepEqual(looks().map(({ files }) => Object.keys(files!)), [['Makefile', 'notes.md', 'src/app']]);
+      assert.deepEqual(
+        looks().map(({ files }) => Object.keys(files!)),
+        [['Makefile', 'notes.md', 'src/app']],
+      );
       assert.equal((await ann.ok('sync')).failedRuns[0].job, 'nightly-1');
       assert.equal((await bob.ok('sync')).failedRuns, undefined);
       await workers[0]!.stop();

@@ -18,7 +18,7 @@ import {
 } from '../../jobs/builds/fetchOutput.js';
 import { leftFieldOf } from '../../jobs/builds/outputRecord.js';
 import { fetchJobResults } from '../../jobs/client/fetchResults.js';
-import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
+import { findJobOrThrow, findRunnableOrThrow } from '../../jobs/client/findByName.js';
 import type { LoadedJob } from '../../jobs/client/load.js';
 import { hasOutputs } from '../../jobs/client/predecessors.js';
 import { waitForArrival } from '../../jobs/client/wait.js';
@@ -69,7 +69,7 @@ export default class JobOutputCommand extends WnCommand<typeof JobOutputCommand,
       const warning = `warning: the job may have a newer result than this copy knows: ${failure.message}`;
       await warnEvenIfQuiet(this.context, warning);
     }
-    const meant = findJobOrThrow(replica, ownJobOrName(replica, this.args.job));
+    const meant = findRunnableOrThrow(replica, this.args.job);
     await this.waitForRecords(repository, meant);
     const found = this.checkedJob(replica, meant);
     const { name, attempt } = found.job;

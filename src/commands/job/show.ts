@@ -14,7 +14,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
     'started the last attempt. The fields exit, reason and finished describe the last attempt ' +
     'that ended. It also names each worker that was lost while it ran the job.\n\n' +
     'It names all that the job waits for. If the job can’t go on, for example because a job in its ' +
-    '--after has failed, it says why.\n\n' +
+    '--after was deleted, it says why. For a trigger, it says what its next run waits for.\n\n' +
     'For a script, it also shows each step of the last attempt with its result, and how long it took.';
   static override readonly args = jobArgs;
   static override readonly examples = ['wn job show nightly --json'];

@@ -69,9 +69,9 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'With --at, each attempt gets a fresh folder with exactly the files of that revision, except ' +
     'jobs/. Use it for builds and tests. Over those files, it gets the outputs of the jobs in --after. ' +
     'With --after, HEAD means the sources of that build, and @ the newest. ' +
-    'After exit code 0, the worker commits the files at each --output, and deletes the built files that the command has removed. It commits none, and the job fails, ' +
-    'if a build of a later state is there, or if one of them is a link, is ignored, looks like a secret, or was changed by a person since that revision. ' +
-    'It also fails if nothing is at an --output.\n\n' +
+    'After exit code 0, the job keeps the files at each --output, for wn job output and --after. The worker also commits them, and deletes the built files that the command has removed. ' +
+    'It commits none if the path is ignored, has a link, or has a later build or a person’s edit. ' +
+    'The job fails if nothing is at an --output, or a file there looks like a secret or has an ignore rule of its own.\n\n' +
     'With --on or --daily, the job is a trigger: it stays, and creates the runs NAME-1, NAME-2 and so on. A run is a job ' +
     'with --at, whose folder has only the paths of --on, and whose outputs stay in its record. Its command gets its number in WN_RUN. ' +
     'With --on, the first run starts at once, and another after each change of those paths. With --daily, there is one run each day, and --on only chooses its files. ' +
@@ -126,7 +126,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     output: Flags.string({
       multiple: true,
       helpValue: 'PATH',
-      description: 'With --at: commit what the command writes to this file or folder.',
+      description: 'With --at or --on: keep what the command writes to this file or folder.',
     }),
     name: Flags.string({
       helpValue: 'NAME',

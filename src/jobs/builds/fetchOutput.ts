@@ -65,7 +65,11 @@ export function listOutput(replica: Replica, found: LoadedJob): JobOutput {
     listed.set(path, { ...listedFile(history, built, node), from });
   const openOwnState = () => stateAtMomentSync(replica, stateOfJob(replica, found));
   if (asGiven.length > 0) {
-    const given = withHandedOn(replica, found, listingOf(replica, openOwnState()));
+    const given = withHandedOn(
+      replica,
+      found,
+      listingOf(replica, openOwnState(), found.job.at!.paths),
+    );
     for (const path of asGiven) {
       const file = given.get(path);
       if (file !== undefined) listed.set(path, file);

@@ -11,7 +11,7 @@ import type { BlobRef } from '../../repo/blobs/api.js';
 import { stateAtMomentSync, type Moment, type StateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { whyUnsafePath } from '../../tree/paths/names.js';
+import { whyUnsafePath, matchesPathFilter, overlapsPathFilter } from '../../tree/paths/names.js';
 import {
   fileHash,
   renderNode,
@@ -52,10 +52,11 @@ export interface ListedFile {
 /** By path. A folder comes before its entries. */
 export type StateListing = ReadonlyMap<string, ListedFile>;
 
-/** Takes the files whose worknodes haven't changed from `last`. */
+/** With `paths`, only those and the folders above them. Takes the files whose worknodes haven't changed from `last`. */
 export function listingOf(
   replica: Replica,
   state: StateAtMoment,
+  paths?: readonly string[],
   last?: StateListing,
   changed: ReadonlySet<NodeId> = new Set(),
 ): StateListing {
@@ -69,11 +70,17 @@ export function listingOf(
     const known = type === 'folder' || changed.has(node) ? undefined : last?.get(path);
     listing.set(path, known?.node === node ? known : listedFile(history, state, node));
   };
-  for (const top of view.children('') ?? []) {
-    if (top.path === JOBS_FOLDER) continue;
-    add(top);
-    if (top.type === 'folder') for (const entry of view.walk(top.path)) add(entry);
-  }
+  const addBelow = (folder: string): void => {
+    for (const top of view.children(folder) ?? []) {
+      const isWanted = matchesPathFilter(top.path, paths);
+      const isAbove = top.type === 'folder' && overlapsPathFilter(top.path, paths);
+      if (top.path === JOBS_FOLDER || !(isWanted || isAbove)) continue;
+      add(top);
+      if (!isWanted) addBelow(top.path);
+      else if (top.type === 'folder') for (const entry of view.walk(top.path)) add(entry);
+    }
+  };
+  addBelow('');
   return listing;
 }
 

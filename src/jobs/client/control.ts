@@ -27,6 +27,7 @@ import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { queueStoppedJobs } from './stoppedJobs.js';
+import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 
 export interface JobStatus {
   readonly job: string;
@@ -105,13 +106,12 @@ export interface RetriedJob extends LoadedJob {
 
 /**
  * Throws `denied` without the `execute` right or if workers would still refuse the job, and
- * `conflict` if the job is waiting or running. `check` may throw further refusals.
+ * `conflict` if the job is waiting or running.
  */
 export async function queueAgain(
   group: ConsensusClient,
   ref: JobRef,
-  timeoutMs: number,
-  check: (found: LoadedJob) => void,
+  timeoutMs = STRONG_TIMEOUT_MS,
 ): Promise<RetriedJob> {
   const { replica } = group.repository;
   checkExecuteRight(replica);
@@ -120,7 +120,6 @@ export async function queueAgain(
     const { job, refusal } = found;
     hadFailed = job.state !== 'succeeded' && job.trigger === null;
     checkSubmission(replica, found);
-    if (isFinished(job)) check(found);
     if (refusal !== null && !job.claimed) return changesForRefusedRetry(job);
     if (isFinished(job) || hasLostWorker(job)) return changesForRetry(job);
     throw new WnError('conflict', `${job.name} has not ended: ${job.state}`, {

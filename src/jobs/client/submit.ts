@@ -365,14 +365,27 @@ async function submitByGroup(
   const group = new ConsensusClient(context, repository);
   const token = tokenFromFlagOrEnv(context, repository, undefined);
   const committer = new StrongCommitter(group, { expect: [], token, timeoutMs, skipsCheck: true });
+  const decidedFolder = (): NodeId | undefined =>
+    replica.view
+      .entry(JOBS_FOLDER)
+      ?.united.find((node) => replica.view.record(node).strong?.created != null);
   for (let tries = 1; ; tries++) {
     await group.refresh(timeoutMs);
     try {
+      // A request can't write the list of triggers in a folder that it creates itself.
+      if (
+        submission.run.has(TRIGGER_KEY) &&
+        replica.view.entry(JOBS_FOLDER)?.type !== 'file' &&
+        decidedFolder() === undefined
+      )
+        await committer.change(
+          null,
+          (draft) => void draft.create(replica.root, JOBS_FOLDER, 'folder'),
+        );
       await committer.change(null, (draft) => {
         if (findClearedKey(replica, submission.name) !== null)
           throw new WnError('exists', 'the key was used');
-        const folders = replica.view.entry(JOBS_FOLDER)?.united ?? [];
-        const ours = folders.find((node) => replica.view.record(node).strong?.created != null);
+        const ours = decidedFolder();
         if (!submission.run.has(TRIGGER_KEY))
           return void addJobFile(replica, draft, ours, submission);
         const replaced = submission.isKey

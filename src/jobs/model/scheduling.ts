@@ -14,7 +14,7 @@ export type WaitReason =
   | { readonly for: 'job'; readonly name: string };
 
 export function triggerWaitText({ paths, daily }: TriggerSpec): string {
-  if (daily !== null) return `for ${daily.time} (${daily.zone})`;
+  if (daily !== null) return `for ${daily.time} ${daily.zone}`;
   return `for a change of ${paths.includes('') ? 'any file' : paths.join(', ')}`;
 }
 

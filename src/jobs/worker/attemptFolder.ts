@@ -239,7 +239,7 @@ export class AttemptFolder {
   private async listIfComplete(stored: StoredMoment): Promise<StateListing> {
     const { repository, live, stateFiles } = this.worker;
     const { replica } = repository;
-    const own = await stateFiles.list(stored);
+    const own = await stateFiles.list(stored, this.spec.paths);
     // The list of a large record is in its blob.
     const before = () => predecessorsOf(replica, this.found.job.after).values();
     await this.fetchMissing(await live.read(() => packsOf(replica, before())));

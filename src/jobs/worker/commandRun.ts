@@ -78,6 +78,8 @@ export class CommandRun implements JobRunner {
   }
 
   private keepBuild(folder: AttemptFolder): Promise<KeptBuild | null> {
+    if (this.found.job.runNumber !== null)
+      return folder.keepInRecord('it is a trigger’s run', this.stopping.signal);
     const takeTurn = async (): Promise<number> => {
       const turn = await this.environment.writeFields({ [TURN_FIELD]: this.found.job.attempt });
       this.ofBuild = { [TURN_FIELD]: null };

@@ -28,7 +28,7 @@ export const SLICE_MS = 200;
 interface CachedState {
   readonly state: StateAtMoment;
   readonly listing: StateListing;
-  /** Changes with a purge, a revocation, and the repair of a fork, which all change the past. */
+  /** Changes with a purge, a revocation, and the repair of a fork, which all change the past, and with the listed paths. */
   readonly era: string;
 }
 
@@ -41,17 +41,17 @@ export class StateFiles {
   }
 
   /** Throws `not_found` while this copy lacks commits of the state. */
-  list(stored: StoredMoment): Promise<StateListing> {
+  list(stored: StoredMoment, paths?: readonly string[]): Promise<StateListing> {
     const { replica } = this.live.repository;
     return this.live.read(() => {
       const state = this.open(stored);
-      const era = `${replica.purges.all.length} ${replica.authority.revocations.all.length} ${replica.history.allLogs().length}`;
+      const era = `${replica.purges.all.length} ${replica.authority.revocations.all.length} ${replica.history.allLogs().length} ${JSON.stringify(paths)}`;
       const last = this.cached?.era === era ? this.cached : null;
       const changed = last === null ? [] : [...possiblyDifferingNodes(replica, last.state, state)];
       const isSame = last !== null && changed.every((node) => isOnlyOfJobs(replica, node));
       const listing = isSame
         ? last.listing
-        : listingOf(replica, state, last?.listing, new Set(changed));
+        : listingOf(replica, state, paths, last?.listing, new Set(changed));
       this.remember({ state, listing, era });
       return listing;
     });

@@ -4,12 +4,13 @@
  *     sleep SECONDS [WORD…]    ends after that much virtual time; the words only label the run
  *     test ! -e PATH           fails if the file exists
  *     build SECONDS            after that time, copies the files of src/ into dist/
+ *     look SECONDS [fail]      notes the files of its folder and its variables in its record
  *     cat PATH…
  *     echo WORD…, true, false, exit CODE
  */
 import { EventEmitter } from 'node:events';
-import { cpSync, rmSync, existsSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { cpSync, rmSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
 import { currentProcess, type ChildRecord } from '../process.js';
 
 export * from 'node:child_process';
@@ -32,7 +33,7 @@ class Child extends EventEmitter {
 export function spawn(
   line: string,
   words: readonly string[] | { shell: true; cwd?: string },
-  options?: { cwd?: string },
+  options?: { cwd?: string; env?: Record<string, string> },
 ): Child {
   // No keys are pressed here, so a shell's traps don't matter. Nor does its umask.
   const [program = '', ...args] =
@@ -41,7 +42,9 @@ export function spawn(
   const parent = currentProcess();
   // The shell that kills a command when `wn` dies. Here the parent's end does that.
   if (program === '/bin/sh') return child;
-  if (!['sleep', 'echo', 'true', 'false', 'test', 'build', 'cat', 'exit'].includes(program)) {
+  if (
+    !['sleep', 'echo', 'true', 'false', 'test', 'build', 'look', 'cat', 'exit'].includes(program)
+  ) {
     const error = Object.assign(new Error(`spawn ${program} ENOENT`), { code: 'ENOENT' });
     parent.clock.after(0, () => child.emit('error', error));
     return child;
@@ -54,6 +57,7 @@ export function spawn(
     startMs: clock.monotonicMs(),
     endMs: null,
     signal: null,
+    ...(program === 'look' && { files: filesIn(options!.cwd!), env: options!.env! }),
   };
   const end = (code: number | null, signal: string | null): void => {
     cancel();
@@ -69,12 +73,12 @@ export function spawn(
       child.emit('close', code, signal);
     });
   };
-  const lastsMs = program === 'sleep' || program === 'build' ? Number(args[0]) * 1_000 : 1;
+  const lastsMs = ['sleep', 'build', 'look'].includes(program) ? Number(args[0]) * 1_000 : 1;
   const cwd = ('cwd' in words && words.cwd) || options?.cwd || '/';
   const fails =
     program === 'test'
       ? existsSync(resolve(cwd, args.at(-1)!))
-      : program === 'false' || (program === 'build' && args.includes('fail'));
+      : program === 'false' || (['build', 'look'].includes(program) && args.includes('fail'));
   const cancel = clock.after(lastsMs, () => {
     if (program === 'build') build(cwd, args);
     const isMissing = program === 'cat' && !args.every((path) => existsSync(resolve(cwd, path)));
@@ -85,6 +89,15 @@ export function spawn(
   kernel.signalHandlers.set(pid, (signal) => typeof signal === 'string' && end(null, signal));
   parent.resources.set(child, () => end(null, 'SIGKILL'));
   return child;
+}
+
+function filesIn(folder: string): Record<string, string> {
+  const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => relative(folder, resolve(parentPath, name)));
+  return Object.fromEntries(
+    paths.sort().map((path) => [path, readFileSync(resolve(folder, path), 'utf8')]),
+  );
 }
 
 /** `build SECONDS [clean] [fail] [only=FOLDER]` copies `src`, or that folder of it, to `dist`. */
