@@ -34,6 +34,8 @@ export const THRESHOLDS = {
   'core/persistentMap.ts': { SMALL: FEW },
   'core/progress.ts': { ITEMS_PER_STEP: SOME, LONG_FILE_BYTES: BYTES },
 
+  'jobs/model/limits.ts': { TRIGGER_RUNS_KEPT: FEW },
+  'jobs/worker/clearing.ts': { SURPLUS_RUNS_MIN: FEW },
   'jobs/builds/outputRecord.ts': { LIST_TEXT_BYTES_MAX: [16, 512] },
 
   'crdt/diff/codepoints.ts': {

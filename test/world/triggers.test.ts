@@ -1,5 +1,6 @@
 /** Triggers on an ordinary day. `triggers.property.test.ts` crosses them with faults. */
 import assert from 'node:assert/strict';
+import { setThresholds } from '../support/assignable.mjs';
 import { inWorld } from './load.js';
 import type { SimMachine } from './world.js';
 import {
@@ -365,6 +366,45 @@ describe('a trigger', () => {
       );
       assert.match(await ann.text('log'), /write two {2}\[ci-3 succeeded\]/);
     }));
+
+  it('makes no run for its first release', () =>
+    inWorld(async (world) => {
+      const { ann, looks, settle } = await startTeam(world);
+      await ann.ok('tag', 'live');
+      await ann.ok('job', 'submit', '--name', 'ci', '--on', '.', ...LOOK);
+      await settle();
+      ann.write('../build/index.html', 'Hello\n');
+      await ann.ok('deploy', '../build', '--to', 'site', '--build', '1', '--wait', '0');
+      await settle(MINUTE_MS);
+      assert.equal(ann.has('deploy.md'), true);
+      assert.equal(looks().length, 1);
+    }));
+
+  it('keeps only its newest runs without a rule, and the history has the others', async () => {
+    setThresholds(
+      new Map([
+        ['jobs/model/limits.ts TRIGGER_RUNS_KEPT', 2],
+        ['jobs/worker/clearing.ts SURPLUS_RUNS_MIN', 1],
+      ]),
+    );
+    await inWorld(async (world) => {
+      const { ann, settle } = await startTeam(world);
+      await ann.ok('job', 'submit', '--name', 'plain', '--', 'true');
+      await ann.ok(...CI, '--', 'cat', 'src/app');
+      for (const text of ['two', 'three', 'four']) {
+        await settle();
+        await commitAndSync(ann, 'src/app', `${text}\n`);
+      }
+      await settle(2 * MINUTE_MS);
+      const { items } = await ann.ok('job', 'list');
+      assert.deepEqual(
+        items.map(({ job }) => job),
+        ['ci-4', 'ci-3', 'ci', 'plain'],
+      );
+      const [, words] = /wn (log .*)/.exec((await ann.run('job', 'logs', 'ci-2')).failure!.hint!)!;
+      assert.match(await ann.text(...words!.split(' ')), /^\+two$/m);
+    }).finally(() => setThresholds(new Map()));
+  });
 
   it('says that it needs a worker', () =>
     inWorld(async (world) => {

@@ -6,9 +6,9 @@ import type { NodeId } from '../../core/model/ids.js';
 import { parentPath } from '../../tree/paths/names.js';
 import type { Replica } from '../../repo/replica.js';
 import { isFinished, JOBS_FOLDER } from '../model/job.js';
-import { findClearedKey } from './clearedKeys.js';
+import { findClearedKey, clearedJobOf } from './clearedKeys.js';
 import { findJob, JOB_EXTENSION, jobAt, submitterOf, type LoadedJob } from './load.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { lastRunNumber, runsDownFrom } from '../../tree/history/triggerRuns.js';
 
@@ -54,9 +54,13 @@ export function findJobOrThrow(replica: Replica, ref: JobRef): LoadedJob {
   const name = typeof ref === 'string' ? ref : ref.job.name;
   const cleared = findClearedKey(replica, nameInPath(name) ?? name);
   if (cleared !== null) {
+    const { job } = clearedJobOf(replica, nameInPath(name) ?? name) ?? {};
+    const printed = job?.runNumber != null && `${JOBS_FOLDER}/${job.name}.${job.attempt}.txt`;
     throw new WnError('not_found', `${name} has ended (${cleared.state}), and was cleared away`, {
       safe: 'nothing was changed',
-      hint: 'its key stays used, so submit it with another key to run it again',
+      hint: printed
+        ? say`the history has what it printed: ${wn('log', { patch: true }, [workspacePath(printed)])}`
+        : 'its key stays used, so submit it with another key to run it again',
     });
   }
   const message = typeof ref === 'string' ? `no job is called ${name}` : `${name} was deleted`;

@@ -26,6 +26,8 @@ export const JOB_DRAIN_MS_MAX = 14 * 86_400_000;
 export const TRIGGER_QUIET_MS = { autosave: 60_000, other: 5_000 };
 /** The longest time for which a trigger waits for the end of a burst. */
 export const TRIGGER_WAIT_MS_MAX = 600_000;
+/** The newest runs of a trigger that stay in `jobs/`, unless `jobs.keep` has a time for them. */
+export const TRIGGER_RUNS_KEPT = 100;
 
 // Scripts
 

@@ -17,6 +17,7 @@ import { areOnlyJobFiles } from '../../tree/history/jobRecords.js';
 import { TRIGGER_QUIET_MS, TRIGGER_WAIT_MS_MAX } from '../model/limits.js';
 import type { WatchedCommit } from './changes.js';
 import { orNull } from '../../core/errors.js';
+import { LOCK_FILE } from '../../tree/follow/moveRecord.js';
 
 const BUILD_MARKS = ['outputs', 'release', 'forTag', 'afterTag'] as const;
 
@@ -26,6 +27,7 @@ export async function isMadeByJob(replica: Replica, { ref }: WatchedCommit): Pro
   const isJob = (node: NodeId | undefined): boolean =>
     node !== undefined && areOnlyJobFiles(replica, [node]);
   if (typeof ref === 'number') {
+    if (onlyCreatesLockFile(replica, ref)) return true;
     const { data } = (await openLedger(replica)).latestProof(ref).entry;
     // A purge may have replaced the request.
     const { expects = [] } =
@@ -44,6 +46,13 @@ export async function isMadeByJob(replica: Replica, { ref }: WatchedCommit): Pro
       )
     );
   });
+}
+
+/** The first release makes that file, before it has a claim. */
+function onlyCreatesLockFile({ view, strong }: Replica, index: number): boolean {
+  const lock = view.entry(LOCK_FILE)?.node;
+  if (lock === undefined || view.record(lock).strong?.created?.index !== index) return false;
+  return strong.history.commit(index).writes.every(({ node }) => node === lock);
 }
 
 /** The time at which the burst of these commits counts as over. They are sorted by time. */

@@ -88,7 +88,8 @@ export async function triggerStatus(
         verdict.waiting.map(({ author }) => authorText(deviceAndMember(replica, author))),
       );
       const what = `${countWithNoun(unapproved.length, 'commit')} by ${firstFew([...authors])}`;
-      const approve = wn('job approve', [name, ...headsAmong(replica, verdict.commits)]);
+      const [head, ...more] = headsAmong(replica, verdict.commits);
+      const approve = wn('job approve', [name, head!, ...more]);
       const how = say`to read ${unapproved.length === 1 ? 'it' : 'the first'}: ${wn('show', [unapproved[0]!])}; to approve, with the right execute: ${approve}`;
       return { ...saying(say`the next run waits for an approval of ${what}; ${how}`), unapproved };
     }

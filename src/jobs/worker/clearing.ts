@@ -12,13 +12,22 @@ import { rethrowIfBug } from '../../core/errors.js';
 import { committedSchema } from '../../tree/fields/committedSchema.js';
 import { parseDate } from '../../tree/fields/dates.js';
 import { clearedKeyWrites } from '../client/clearedKeys.js';
-import { hasJobStateChanged, loadJobs, readJobField, type LoadedJob } from '../client/load.js';
+import {
+  hasJobStateChanged,
+  loadJobs,
+  readJobField,
+  type LoadedJob,
+  jobPath,
+} from '../client/load.js';
 import { storedOutputPath } from '../client/logs.js';
 import { ATTACHMENT_KINDS, attachmentPath } from '../client/program.js';
 import { expectUnchanged } from '../client/transitions.js';
 import { isWasmPath } from '../engine/engine.js';
 import { isFinished, JOBS_FOLDER, type Job } from '../model/job.js';
 import type { WorkerContext } from './workerContext.js';
+import { lastRunNumber, listTriggers, runsDownFrom } from '../../tree/history/triggerRuns.js';
+import { shownJob } from '../client/findByName.js';
+import { TRIGGER_RUNS_KEPT } from '../model/limits.js';
 
 /** Keeps a request small, and the pause short that it causes for running jobs. */
 const JOBS_PER_REQUEST = 64;
@@ -127,23 +136,48 @@ function modulePaths({ job }: LoadedJob): readonly string[] {
   return ATTACHMENT_KINDS.map((kind) => attachmentPath(job.name, kind));
 }
 
-// Finds the ended jobs that the rule `jobs.keep` in the committed `wn.yaml` no longer keeps.
+// Finds the ended jobs that the rule `jobs.keep` in the committed `wn.yaml` no longer keeps, and
+// the old runs of triggers.
 
 /**
  * The time between two searches for expired jobs: a quarter of the shortest time in the rule,
- * because a search reads all jobs. Null without a rule.
+ * because a search reads all jobs. Null if there is nothing to look for.
  */
 function clearingIntervalMs(replica: Replica): number | null {
+  if (hasSurplusRuns(replica)) return SURPLUS_INTERVAL_MS;
   const times = [...committedSchema(replica).keepJobsMs.values()];
   return times.length === 0 ? null : Math.min(Math.max(Math.min(...times) / 4, 10_000), 3_600_000);
+}
+
+/** Runs go some at a time, so that not each new run causes a search. */
+const SURPLUS_RUNS_MIN = 10;
+const SURPLUS_INTERVAL_MS = 60_000;
+
+function hasSurplusRuns(replica: Replica): boolean {
+  return listTriggers(replica).some(({ node, name }) => {
+    const [run] = runsDownFrom(
+      replica,
+      name,
+      lastRunNumber(replica, node) - TRIGGER_RUNS_KEPT - SURPLUS_RUNS_MIN,
+    );
+    const found = run === undefined ? null : shownJob(replica, run.node);
+    return found !== null && isFinished(found.job) && isSurplusRun(replica, found.job);
+  });
+}
+
+/** Each scan of the folder looks at each run's files, so runs can't stay for ever without a rule. */
+function isSurplusRun(replica: Replica, { runNumber, parent, state }: Job): boolean {
+  if (runNumber === null || committedSchema(replica).keepJobsMs.has(state)) return false;
+  const trigger = replica.view.entry(jobPath(parent?.name ?? ''));
+  return trigger !== null && runNumber <= lastRunNumber(replica, trigger.node) - TRIGGER_RUNS_KEPT;
 }
 
 /** Leaves out the jobs that another job still needs. */
 function expiredJobs(replica: Replica, nowMs: number): readonly LoadedJob[] {
   const { keepJobsMs } = committedSchema(replica);
-  if (keepJobsMs.size === 0) return [];
   const isExpired = ({ node, job, decidedAt }: LoadedJob): boolean => {
     if (!isFinished(job) || job.claimed || decidedAt === null) return false;
+    if (isSurplusRun(replica, job)) return true;
     const finished = readJobField(replica, node, 'finished');
     const endMs = typeof finished === 'string' ? parseDate(finished) : null;
     const keepMs = Math.max(keepJobsMs.get(job.state) ?? Infinity, KEEP_MS_MIN);
