@@ -8,13 +8,15 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import type * as library from '../src/library/index.js';
+import type { OpenWorkspace } from '../src/library/api.js';
 import { AnchorProcess } from '../test/support/anchor.js';
 import { onWorkerEvent } from '../test/system/support/fleet.js';
 import { COLD, median, row, run, type Row } from './measure.js';
 import { measureSection } from './results.js';
 
-const { openWorkspace } = createRequire(import.meta.url)('../dist/library.cjs') as typeof library;
+const { openWorkspace } = createRequire(import.meta.url)('../dist/library.cjs') as {
+  readonly openWorkspace: OpenWorkspace;
+};
 const WN = join(import.meta.dirname, '../bin/wn.js');
 const ROUNDS = 15;
 const [FEW_RUNS, MANY_RUNS] = [10, Number(process.env['RUNS'] ?? 10_000)];
