@@ -127,7 +127,7 @@ export const SLOW_TESTS = {
   consensus: 'consensus conform model world/group strong',
   core: 'crdt repo tree sync commands simulation',
   crdt: 'crdt simulation tree/mergeForms* tree/reformatted* commands/oldMerges*',
-  jobs: 'jobs world/dispatch* refusals/jobs* system/product/job* system/product/scripts*',
+  jobs: 'jobs world/dispatch* world/jobRecords* refusals/jobs* system/product/job* system/product/scripts*',
   library: 'doors smoke/library*',
   main: 'cli smoke',
   mcp: 'doors system/product/mcp*',

@@ -34,8 +34,8 @@ import {
   loadJobSteps,
 } from './cards/work.js';
 import { cancelJob } from '../jobs/client/cancel.js';
-import { STRONG_TIMEOUT_MS } from '../consensus/limits.js';
-import { answerJob, queueAgain } from '../jobs/client/control.js';
+import { retryJob } from '../jobs/builds/retry.js';
+import { answerJob } from '../jobs/client/control.js';
 import { answerOnBoard, trouble } from './cards/trouble.js';
 import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';
@@ -129,10 +129,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
     return work(session);
   },
   'POST jobs/*/cancel': groupRoute(({ group }, name) => cancelJob(group, name), work),
-  'POST jobs/*/retry': groupRoute(
-    ({ group }, name) => queueAgain(group, name, STRONG_TIMEOUT_MS, () => undefined),
-    work,
-  ),
+  'POST jobs/*/retry': groupRoute(({ group }, name) => retryJob(group, name), work),
   'GET trouble': trouble,
   'POST questions/*': async (session, { id: key, body }) => {
     const { answer } = expectObject(body);

@@ -3,13 +3,14 @@ import { Flags } from '../../cli/command.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
 import { waitAndShowOutput } from '../../cli/render/jobWait.js';
 import { noteOwnBuild } from '../../jobs/builds/ownBuilds.js';
+import { retryJob } from '../../jobs/builds/retry.js';
 import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
 import {
   JobControlCommand,
   steerFlags,
   type JobControlResult,
 } from '../../cli/options/jobControlCommand.js';
-import { jobStatusByName, queueAgain } from '../../jobs/client/control.js';
+import { jobStatusByName } from '../../jobs/client/control.js';
 
 export default class JobRetry extends JobControlCommand {
   static override readonly summary = 'Run an ended job again';
@@ -24,8 +25,7 @@ export default class JobRetry extends JobControlCommand {
   };
   static override readonly examples = ['wn job retry nightly', 'wn job retry test-42 --wait'];
 
-  protected readonly steer: JobControlCommand['steer'] = (group, ref, timeoutMs) =>
-    queueAgain(group, ref, timeoutMs, () => undefined);
+  protected readonly steer = retryJob;
 
   protected override async execute(): Promise<Outcome<JobControlResult>> {
     const repository = await this.repository();

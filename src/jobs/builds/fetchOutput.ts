@@ -1,6 +1,6 @@
 /** Writes exactly what a job has left at its outputs into a folder, for `wn job output`. */
 import * as fs from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { join } from 'node:path';
 import { fetchBlobsOrThrow } from '../../app/remotes/oldVersions.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -73,14 +73,6 @@ export function listOutput(replica: Replica, found: LoadedJob): JobOutput {
   }
   const purged = Math.max(0, leftFieldOf(replica, found)!.fileCount - listed.size);
   return { listed, omitted, purged, contents: new ListedContents(replica, openOwnState) };
-}
-
-/** For a hint: a folder beside the workspace that doesn't exist, as a path from the current folder. */
-export function newFolderFor({ cwd }: Context, { location }: Repository, name: string): string {
-  const first = join(dirname(location.root), name);
-  let folder = first;
-  for (let number = 2; fs.existsSync(folder); number++) folder = `${first}-${number}`;
-  return relative(cwd, folder);
 }
 
 /** `folder` must be empty or missing, and is so again after a failure. Returns the paths, sorted. */

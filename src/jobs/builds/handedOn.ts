@@ -12,10 +12,11 @@ import {
 import { fileFactsOf } from '../../tree/text/taggedFiles.js';
 import { isSameFile } from '../../tree/commit/exactFiles.js';
 import type { LoadedJob } from '../client/load.js';
+import { whyUncommitted } from '../client/uncommittedOutputs.js';
 import { hasOutputs, predecessorsOf } from '../client/predecessors.js';
 import { BuildHistory, compareStates, stateOfJob, stateWithBuild } from './builds.js';
 import { listedFile, listingOfRecord, type ListedFile, type StateListing } from './listing.js';
-import { filesLeftBy, leftFieldOf, packOf, whyUncommitted } from './outputRecord.js';
+import { filesLeftBy, leftFieldOf, packOf } from './outputRecord.js';
 
 /** How surely a job has made a file at its outputs. A worker commits no file that the workspace has already. */
 const RANK = { asGiven: 0, changed: 1, committed: 2 } as const;

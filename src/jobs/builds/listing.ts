@@ -19,7 +19,7 @@ import {
   type RenderedNode,
 } from '../../tree/text/renderFile.js';
 import { originalOfTwin } from '../../tree/write/unwrittenLinks.js';
-import { openBlob } from '../client/attachments.js';
+import { openChunks } from '../client/attachments.js';
 import type { LoadedJob } from '../client/load.js';
 import { bytesOf, contentInRange, type ByteSource } from '../engine/fileContent.js';
 import { JOBS_FOLDER } from '../model/job.js';
@@ -126,7 +126,7 @@ export function blobsIn(listing: StateListing): ReadonlyMap<string, BlobRef> {
 /** Gives the contents of listed files, from a state or from a job's record. */
 export class ListedContents {
   private readonly states = new Map<Moment | undefined, StateAtMoment>();
-  /** Opening a pack reads all of it, to check its hash. */
+  /** Each keeps its last chunk, in which the next file usually begins. */
   private readonly packs = new Map<string, ByteSource | null>();
 
   constructor(
@@ -153,7 +153,7 @@ export class ListedContents {
   private unpacked(blob: BlobRef, file: NonNullable<ListedFile['packed']>): RenderedFile {
     const { path, start, size, executable, isPrivate, hash = '' } = file;
     const pieces = (): Iterable<Uint8Array> => {
-      const open = (): ByteSource | null => openBlob(this.replica.blobs, blob);
+      const open = (): ByteSource | null => openChunks(this.replica.blobs, blob);
       const pack = this.packs.getOrInsertComputed(blob.hash, open) ?? lacking(path);
       return contentInRange(pack, start, size).pieces();
     };

@@ -19,14 +19,12 @@ import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { matchesPathFilter, overlapsPathFilter, whyUnsafePath } from '../../tree/paths/names.js';
 import { textOps } from '../../tree/text/textOps.js';
 import { readJobField, type LoadedJob } from '../client/load.js';
+import { whyUncommitted } from '../client/uncommittedOutputs.js';
 import { piecesOf, type BytesOrPieces } from '../engine/fileContent.js';
 import { JOBS_FOLDER } from '../model/job.js';
 
 /** The attempt, the number of files that it has kept, and the id of its record if it needs one. */
 export const LEFT_FIELD = 'left';
-
-/** After a success whose outputs are only in its record: the attempt, and the reason. */
-export const UNCOMMITTED_FIELD = 'uncommitted';
 
 /** A longer list goes into the blob, because every copy keeps a text for ever, and a text has 4 MiB at most. */
 const LIST_TEXT_BYTES_MAX = 256 * 1024;
@@ -167,13 +165,6 @@ export function leftFieldOf(replica: Replica, { node, job }: LoadedJob): LeftFie
   const [, attempt, count, record] =
     /^(\d+) (\d+)(?: ([0-9a-f]{32}))?$/.exec(typeof value === 'string' ? value : '') ?? [];
   return Number(attempt) === job.attempt ? { fileCount: Number(count), record } : null;
-}
-
-/** Why the outputs of a successful job are only in its record. Null if its worker has committed them. */
-export function whyUncommitted(replica: Replica, { node, job }: LoadedJob): string | null {
-  const value = job.state === 'succeeded' ? readJobField(replica, node, UNCOMMITTED_FIELD) : null;
-  const [, attempt, why] = /^(\d+) (.+)$/s.exec(typeof value === 'string' ? value : '') ?? [];
-  return Number(attempt) === job.attempt ? why! : null;
 }
 
 /** The blob of the job's record, which a copy may have left at its remotes. Null if there is none. */

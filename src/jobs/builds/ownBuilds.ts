@@ -19,10 +19,10 @@ import { hashOfFile } from '../../tree/text/fileBytes.js';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { jobOfNode, type LoadedJob } from '../client/load.js';
+import { newFolderFor, whyUncommitted } from '../client/uncommittedOutputs.js';
 import { hasOutputs } from '../client/predecessors.js';
 import { BuildHistory, stateWithBuild } from './builds.js';
-import { listOutput, newFolderFor } from './fetchOutput.js';
-import { whyUncommitted } from './outputRecord.js';
+import { listOutput } from './fetchOutput.js';
 
 const PATH = 'own-builds.json';
 /** The largest matrix that counts as one pipeline's. */

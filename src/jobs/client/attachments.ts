@@ -86,10 +86,17 @@ export function seekableBytes(bytes: Uint8Array): SeekableContent {
 
 /** Null while a chunk is missing. Throws `damage` if the content doesn't match its hash. */
 export function openBlob(blobs: Blobs, ref: BlobRef): SeekableContent | null {
-  const chunks = blobs.chunksOf(ref);
-  if (chunks?.every((hash) => blobs.holds(hash)) !== true) return null;
+  const source = openChunks(blobs, ref);
+  if (source === null) return null;
   let byteLength = 0;
   for (const piece of blobs.pieces(ref)) byteLength += piece.byteLength;
+  return { ...contentInRange(source, 0, byteLength), ...source };
+}
+
+/** Like `openBlob`, but doesn't read the whole content first. It checks each chunk that it reads. */
+export function openChunks(blobs: Blobs, ref: BlobRef): ByteSource | null {
+  const chunks = blobs.chunksOf(ref);
+  if (chunks?.every((hash) => blobs.holds(hash)) !== true) return null;
   let end = 0;
   const ends = chunks.map((hash) => (end += blobs.sizeOf(hash)));
   let last: { readonly index: number; readonly bytes: Uint8Array | null } | undefined;
@@ -105,5 +112,5 @@ export function openBlob(blobs: Blobs, ref: BlobRef): SeekableContent | null {
       done += part.byteLength;
     }
   };
-  return { ...contentInRange({ read }, 0, byteLength), read };
+  return { read };
 }

@@ -14,6 +14,7 @@ import {
 } from '../../tree/paths/names.js';
 import { fileFactsOf } from '../../tree/text/taggedFiles.js';
 import { loadJobs, readJobField, type LoadedJob } from '../client/load.js';
+import { UNCOMMITTED_FIELD, whyUncommitted } from '../client/uncommittedOutputs.js';
 import { hasOutputs, predecessorsOf } from '../client/predecessors.js';
 import { encodeStoredState } from '../client/storedState.js';
 import {
@@ -36,8 +37,6 @@ import {
   filesLeftBy,
   LEFT_FIELD,
   storeOutputRecord,
-  UNCOMMITTED_FIELD,
-  whyUncommitted,
   type RecordedLink,
 } from '../builds/outputRecord.js';
 import type { JobFieldUpdates } from '../model/job.js';
@@ -110,11 +109,11 @@ export function keepBuild(
     const rivals = new Rivals(replica, found);
     const others = rivals.otherBuilds(turn);
     const { files, links } = output;
+    const outputs = files.filter((file) => rivals.isToWrite(file));
     // A later build may have changed no file, so the files alone can't tell.
     for (const other of others) rivals.requireEarlier(other);
     const present = filesAt(replica, found.job.at!.output);
     rivals.requireEarlierWriters(present);
-    const outputs = files.filter((file) => rivals.isToWrite(file));
     const left = new Set([...files.map(({ path }) => path), ...links]);
     const unleft = present.filter(({ path }) => !left.has(path));
     const { removed, notes } = rivals.removals(repository, unleft, output.given, others);

@@ -16,11 +16,11 @@ import { ruleFinderBelow } from '../../tree/scan/whyIgnored.js';
 import {
   filesAt,
   storeOutputRecord,
-  UNCOMMITTED_FIELD,
   type PackedFile,
   type RecordedLink,
 } from '../builds/outputRecord.js';
 import { submitterOf, type LoadedJob } from '../client/load.js';
+import { UNCOMMITTED_FIELD } from '../client/uncommittedOutputs.js';
 import { piecesOf } from '../engine/fileContent.js';
 import {
   JOB_FAILED_OUTPUT_BYTES_MAX,
