@@ -20,6 +20,7 @@ import type { Environment } from '../core/ports.js';
 import type { TerminalPort } from '../core/terminal.js';
 import { standardStream, type StandardStream } from '../node/standardStreams.js';
 import type { ColdStart } from '../node/warm/protocol.js';
+import { restoreHostPath } from '../node/ssh/hostLauncher.js';
 
 export interface ProcessContext extends CommandContext {
   readonly interruption: ProcessInterruption;
@@ -67,6 +68,7 @@ export async function callerContext(
   caller: CallingProcess,
 ): Promise<ProcessContext> {
   const { cwd, env, interactive, canAsk, prompter, interruption } = caller;
+  restoreHostPath(env);
   const coloured = caller.stdout.isTty && wantsColour(argv, env);
   const stdout = streamSink('standard output', caller.stdout, () =>
     interruption.interrupt('EPIPE'),
@@ -81,6 +83,7 @@ export async function callerContext(
     cwd,
     env,
     userEnv: env,
+    program: [process.execPath, resolve(process.argv[1] ?? '')],
     table,
     json: hasFlag(argv, '--json'),
     quiet: false,

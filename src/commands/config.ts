@@ -185,7 +185,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     });
     if (WARM_SETTINGS.includes(name)) await stopKeepingWarm(this.context, repository);
     if (name === 'hooks.arrived' && value === null) await repository.arrivals.forget();
-    if (name !== 'receive.without') return;
+    if (name !== 'receive.without' && name !== 'receive.only') return;
     await nameOmissionsByKey(repository.replica);
     await this.notices(await updateOmittedFiles(repository));
   }

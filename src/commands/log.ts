@@ -382,8 +382,8 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
 
   /** A script that uses Git's spellings expects a line for each commit, and no other. */
   private get hasRemarks(): boolean {
-    const { format, 'max-count': maxCount } = this.flags;
-    const isGitLike = maxCount !== undefined || this.#isRange;
+    const { format, 'max-count': maxCount, limit } = this.flags;
+    const isGitLike = (maxCount ?? limit) !== undefined || this.#isRange;
     return format === undefined && (this.context.stdout.isTty || !isGitLike);
   }
 

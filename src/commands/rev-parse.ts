@@ -2,10 +2,10 @@
 import { commitOfRevision } from '../app/results/revision.js';
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
-import { showId } from '../core/model/ids.js';
-import { shortCommitId } from '../tree/history/undoMessage.js';
+import { idOfCommit, idOfMoment } from '../app/results/revisionId.js';
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
+import { SHORT_ID_CHARS } from '../tree/history/undoMessage.js';
 
 interface RevParseResult {
   readonly value: string;
@@ -13,6 +13,9 @@ interface RevParseResult {
 
 export default class RevParse extends WnCommand<typeof RevParse, RevParseResult> {
   static override readonly summary = 'Print a commit’s id, or the workspace’s folder';
+  static override readonly description =
+    'The id of HEAD changes whenever a commit changes a file. If the author of the newest commit ' +
+    'lacked an older one, it has several parts. Other devices accept it as a revision, too.';
   static override readonly hidden = true;
   static override readonly args = {
     rev: Args.string({ description: 'A revision. Default: this device’s newest commit.' }),
@@ -32,11 +35,13 @@ export default class RevParse extends WnCommand<typeof RevParse, RevParseResult>
     if (this.flags['show-toplevel']) return { value: location.root };
     if (this.flags['is-inside-work-tree']) return { value: 'true' };
     const { rev = '@' } = this.args;
-    const commit = commitOfRevision(await revisionArgument(this.context, replica, rev));
-    const id = commit && ('at' in commit ? commit.request : replica.history.record(commit)?.id);
-    if (id == null)
+    const revision = await revisionArgument(this.context, replica, rev);
+    const commit = commitOfRevision(revision);
+    if (commit === null)
       throw new WnError('usage', `${rev} names no single commit`, { hint: say`see: ${wn('log')}` });
-    return { value: this.flags.short ? shortCommitId(id) : showId(id) };
+    const chars = this.flags.short ? SHORT_ID_CHARS : undefined;
+    const merged = revision.isByPosition === true ? idOfMoment(replica, revision, chars) : null;
+    return { value: merged ?? idOfCommit(replica, commit).slice(0, chars) };
   }
 
   protected render({ value }: RevParseResult, out: TextOutput): void {

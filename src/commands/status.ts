@@ -26,7 +26,7 @@ import { shortStatusFlags, shortStatusOptions } from '../cli/options/shortStatus
 import { showId } from '../core/model/ids.js';
 import { wn } from '../core/hints/commandLine.js';
 import { printText } from '../core/phrase.js';
-import { OmittedFolders, WITHOUT } from '../repo/omittedFolders.js';
+import { OmittedFolders, ONLY, WITHOUT } from '../repo/omittedFolders.js';
 import {
   baseName,
   joinPath,
@@ -48,6 +48,7 @@ interface StatusResult extends FilesStatus, StoredStatus {
   readonly frontier: readonly string[];
   /** The folders that this copy leaves out. Absent if there are none. */
   readonly without?: readonly string[];
+  readonly only?: readonly string[];
   /** The tag of `receive.tag`. */
   readonly follows?: string;
   /** The state that the followed tag names. */
@@ -108,7 +109,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, reason, why}], keptBack?: [{path, reason, why}], packages?: [{path, line}], waiting, incomplete, inUse?: [{path, reason, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, reason, why}], without?: [folder], follows?: tag, release?: state, build?, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, pendingCommits?: [{message, files, since, isDisputed, commitWith, dropWith}], needStrong?: [{path, reason, why}], leftOut?: [{path, kind, reason, why, …} as refused in wn commit], conflicts, uncommittedConflicts?, disputedTogether?: {folder, paths}, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, learned?, ahead, behind, lastOkAt, lockedAt?, refusedAt?, sending?: [{path, percent}], failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], silentServers?: [{name, tag}], failedServers?: [{name, tag, release, outcome, isCurrent}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, sending?, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since, isByCheck?}], typedOver, staleSaves?: [path], triggers?: [{trigger, state: idle|due|conflict|unapproved|stopped|unknown, lastRun: {job, state}, unapproved?: [commit], next}], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, reason, why}], keptBack?: [{path, reason, why}], packages?: [{path, line}], waiting, incomplete, inUse?: [{path, reason, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, reason, why}], without?: [folder], only?: [folder], follows?: tag, release?: state, build?, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, pendingCommits?: [{message, files, since, isDisputed, commitWith, dropWith}], needStrong?: [{path, reason, why}], leftOut?: [{path, kind, reason, why, …} as refused in wn commit], conflicts, uncommittedConflicts?, disputedTogether?: {folder, paths}, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, learned?, ahead, behind, lastOkAt, lockedAt?, refusedAt?, sending?: [{path, percent}], failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], silentServers?: [{name, tag}], failedServers?: [{name, tag, release, outcome, isCurrent}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, sending?, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since, isByCheck?}], typedOver, staleSaves?: [path], triggers?: [{trigger, state: idle|due|conflict|unapproved|stopped|unknown, lastRun: {job, state}, unapproved?: [commit], next}], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
   #diagnosis: Diagnosis | null = null;
 
@@ -133,7 +134,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     // A shell's prompt asks for the short form, and shouldn't wait for the schedulers.
     const ofSchedule = this.#short ? [] : await stoppedScheduleFindings(this.context, repository);
     const findings = [...listed, ...ofSchedule];
-    const without = new OmittedFolders(replica).paths.filter(
+    const omitted = new OmittedFolders(replica);
+    const without = omitted.paths.filter(
       (folder) =>
         matchesPathFilter(folder, under) ||
         under?.some((path) => matchesPathFilter(path, [folder])),
@@ -152,6 +154,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       ),
       frontier: replica.view.frontier().map(showId),
       ...(without.length > 0 && { without }),
+      ...(omitted.chosen.length > 0 && { only: omitted.chosen }),
       ...(follows !== null && { follows }),
       ...(release !== null && { release }),
       ...(build !== null && { build }),
@@ -196,8 +199,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     }
     const rest = style.isPlain && !this.flags.all ? renderUnsyncedFolders(result, out) : result;
     renderIgnored(rest, out);
-    if (result.without)
-      out.prose`this copy leaves out ${result.without.join(', ')}; see: ${wn('config', [WITHOUT])}`;
+    renderOmittedFolders(result, out);
     const at = result.release === undefined ? '' : `, which is at ${shortStateId(result.release)}`;
     const build = result.build === undefined ? '' : ` (build ${result.build})`;
     if (result.follows !== undefined)
@@ -268,4 +270,13 @@ function byFolder(changes: readonly UncommittedChange[]): ReadonlyMap<Uncommitte
     const follows = folder.from === undefined || joinPath(folder.from, baseName(path)) === from;
     return follows ? folder : null;
   }
+}
+
+function renderOmittedFolders(result: StatusResult, out: TextOutput): void {
+  if (result.only)
+    out.prose`of the folders, this copy has only ${result.only.join(', ')}; see: ${wn('config', [ONLY])}`;
+  const { only = [''], without = [] } = result;
+  const named = without.filter((folder) => only.some((each) => matchesPathFilter(folder, [each])));
+  if (named.length > 0)
+    out.prose`this copy leaves out ${named.join(', ')}; see: ${wn('config', [WITHOUT])}`;
 }

@@ -19,6 +19,7 @@ import {
   writeCopyIdentity,
   type Config,
   type JoinCredentials,
+  markChosenFolders,
 } from './config/configFiles.js';
 import { openReplica } from './openReplica.js';
 
@@ -70,6 +71,7 @@ export async function createEmptyReplica(
   await writeConfig(storage, { ...config, takesLargeFiles: true });
   await writeJoinCredentials(storage, joining);
   await storage.replace('format', utf8(REPOSITORY_FORMAT_LINE));
+  await markChosenFolders(storage, config);
   return openReplica(ports);
 }
 

@@ -209,7 +209,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     {
       'purges/ strong/erased': 'the orders of purges, and their progress',
       format:
-        '`wn repository 1` and a line feed. The line `packs chunks` follows once [a chunk is compressed](chunks.md). With `receive.tag`, the last line says `follows a tag`',
+        '`wn repository 1` and a line feed. The line `packs chunks` follows once [a chunk is compressed](chunks.md). With `receive.tag`, the next line says `follows a tag`, and with `receive.only`, the last says `has chosen folders`',
       place:
         'JSON: the `epoch` that this copy writes, the place `mark`, and `seated` once it has taken the founder’s seat; `left` and `clone` once it has noticed a clone',
     },
@@ -254,6 +254,9 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'strong/deadlines claim-queue worktree-claims/ skipped-tasks skipped-jobs':
         'notes on claims, tasks and jobs',
       'unfinished-join void-reminder recovery-key-path schedule.begun': 'notes of single commands',
+      'tree/cleaned.json': 'in a Git work tree: the ids of the tasks that `git clean` has removed',
+      'lone-contents.json':
+        'the remotes that leave folders out, and the ids of the contents that only this device has',
       'tree/folder':
         'in a Git work tree: `marker` if the folder has one, or else its time of birth',
       'tree/owners.json':

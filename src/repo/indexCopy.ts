@@ -80,7 +80,7 @@ export async function removeIndexCopies(
 
 /** What an index depends on, apart from logs, ledger and chunks. */
 export function basisOf(config: Config, purges: PurgeOrders): string {
-  const { workspace, device, oldVersionsUpToMs, omittedFolders } = config;
+  const { workspace, device, oldVersionsUpToMs, omittedFolders, chosenFolders } = config;
   return JSON.stringify([
     INDEX_VERSION,
     workspace,
@@ -88,6 +88,7 @@ export function basisOf(config: Config, purges: PurgeOrders): string {
     purges.all.length,
     oldVersionsUpToMs,
     omittedFolders,
+    ...(chosenFolders ?? []),
   ]);
 }
 

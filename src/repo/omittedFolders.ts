@@ -1,7 +1,10 @@
 /**
- * The folders that `receive.without` names. This copy folds and passes on their commits as usual, but
- * neither writes their files nor fetches their large contents.
+ * The folders that `receive.without` names, and those beside the ones of `receive.only`. This copy folds
+ * and passes on their commits as usual, but neither writes their files nor fetches their large contents.
  */
+import { WnError } from '../core/errors.js';
+import { wn } from '../core/hints/commandLine.js';
+import { named as namedPath, say, type UserText } from '../core/phrase.js';
 import { CREATION_CHAIN_IDS_MAX } from '../core/limits.js';
 import type { NodeId } from '../core/model/ids.js';
 import type { Config } from './config/configFiles.js';
@@ -13,6 +16,7 @@ import { mayHaveOtherSpelling } from '../core/text/nameKey.js';
 import { spellingInView } from './spelling.js';
 
 export const WITHOUT = 'receive.without';
+export const ONLY = 'receive.only';
 
 /**
  * The setting's value for a copy that writes no files, and fetches a blob only when a command reads it.
@@ -21,8 +25,11 @@ export const WITHOUT = 'receive.without';
 export const ALL_CONTENTS = '.wn';
 
 /** Also true while a removed setting has yet to be applied. */
-export function omitsFolders({ settings, omittedFolders }: Config): boolean {
-  return Boolean(settings[WITHOUT]) || omittedFolders !== undefined;
+export function omitsFolders(
+  config: Pick<Config, 'settings' | 'omittedFolders' | 'chosenFolders'>,
+): boolean {
+  const { settings, omittedFolders, chosenFolders } = config;
+  return Boolean(settings[WITHOUT] || settings[ONLY] || omittedFolders || chosenFolders);
 }
 
 /**
@@ -38,8 +45,12 @@ export function isNamedAsWritten({ omittedFolders = [] }: Config, folder: string
 
 /** Valid until the view or the configuration changes. */
 export class OmittedFolders {
-  /** The setting's paths, and those to which their folders have moved since it was applied. */
-  readonly paths: readonly string[] = [];
+  /** The paths of `receive.without`, and those to which their folders have moved since it was applied. */
+  readonly named: readonly string[] = [];
+  /** The paths of `receive.only`. They don't follow their folders. */
+  readonly chosen: readonly string[] = [];
+  /** The folders that lead to the chosen ones, with the top. This copy has their files, too. */
+  private readonly above = new Set<string>();
   private readonly view: View;
 
   constructor({ config, view }: { readonly config: Config; readonly view: View }) {
@@ -53,28 +64,58 @@ export class OmittedFolders {
     const stored = named.map((path) =>
       isNamedAsWritten(config, path) ? path : spellingInView(view, path),
     );
-    this.paths = [...new Set([...stored, ...moved])];
+    this.named = [...new Set([...stored, ...moved])];
+    const chosen = parseFolderList(settingOf(config, ONLY)) ?? [];
+    this.chosen = chosen.map((path) => spellingInView(view, path));
+    for (const path of this.chosen)
+      for (const folder of ['', ...foldersOn(path).slice(0, -1)])
+        if (!this.isChosen(folder)) this.above.add(folder);
+  }
+
+  get isEmpty(): boolean {
+    return this.named.length + this.chosen.length === 0;
+  }
+
+  /** The topmost omitted folders. Those of `receive.without` needn't exist. */
+  get paths(): readonly string[] {
+    const beside = [...this.above]
+      .flatMap((folder) => this.view.children(folder) ?? [])
+      .filter(({ path, type }) => type === 'folder' && this.unchosenFolderOf(path) === path)
+      .map(({ path }) => path);
+    const named = this.named.filter((path) => this.unchosenFolderOf(path) === null);
+    return [...named, ...beside];
+  }
+
+  /** The chosen folders that the view doesn't have. */
+  get missing(): readonly string[] {
+    return this.chosen.filter((path) => this.view.entry(path)?.type !== 'folder');
   }
 
   get hasAllContents(): boolean {
-    return this.paths.includes(ALL_CONTENTS);
+    return this.named.includes(ALL_CONTENTS);
+  }
+
+  /** The setting because of which this omitted folder is omitted. */
+  settingFor(folder: string): typeof WITHOUT | typeof ONLY {
+    return this.unchosenFolderOf(folder) === null ? WITHOUT : ONLY;
   }
 
   /** The omitted folder that an item is, or is in. Null if there is none. */
   folderOf({ path, type }: { readonly path: string; readonly type: string }): string | null {
-    const isItsFolder = (folder: string): boolean =>
-      isWithin(path, folder) && (type === 'folder' || path !== folder);
-    return this.paths.find(isItsFolder) ?? null;
+    const folder = type === 'folder' ? path : path.slice(0, Math.max(0, path.lastIndexOf('/')));
+    return (
+      this.unchosenFolderOf(folder) ?? this.named.find((each) => isWithin(folder, each)) ?? null
+    );
   }
 
   has(item: { readonly path: string; readonly type: string }): boolean {
-    return this.paths.length > 0 && this.folderOf(item) !== null;
+    return !this.isEmpty && this.folderOf(item) !== null;
   }
 
   /** Judges a deleted worknode by its last place. */
   hasNode(node: NodeId): boolean {
-    const { view, paths } = this;
-    if (paths.length === 0) return false;
+    const { view } = this;
+    if (this.isEmpty) return false;
     let [at, below] = [node, ''];
     for (let depth = 0; depth < CREATION_CHAIN_IDS_MAX; depth++) {
       const shown = view.pathOf(at);
@@ -91,22 +132,72 @@ export class OmittedFolders {
   below(folder: string): string | null {
     const isBelow = (path: string): boolean =>
       path.startsWith(`${folder}/`) && this.view.entry(path)?.type === 'folder';
-    return this.paths.find(isBelow) ?? null;
+    return (this.above.has(folder) ? this.paths : this.named).find(isBelow) ?? null;
   }
 
   /**
    * The `candidates` that are folders and have begun or ceased to be omitted, with all that is in them.
-   * A move marks only the folder itself as changed.
+   * A move marks only the folder itself as changed. If it moves to or from the way to a chosen folder,
+   * it may stay while folders in it switch.
    */
   *switchedNodes(tables: Tables, candidates: Iterable<NodeId>): Generator<NodeId> {
     const { view } = this;
     const seen = new Set<NodeId>();
-    for (const node of candidates) {
-      const folder = !seen.has(node) && view.typeOf(node) === 'folder' ? view.entryOf(node) : null;
-      if (folder === null || this.has(folder) === tables.has(key.omitted(node))) continue;
-      for (const { united } of [folder, ...view.walk(folder.path)])
-        for (const each of united) if (seen.size < seen.add(each).size) yield each;
+    const checked = new Set<NodeId>();
+    for (const pending = [...candidates]; pending.length > 0;) {
+      const node = pending.pop()!;
+      if (seen.has(node) || checked.has(node) || view.typeOf(node) !== 'folder') continue;
+      checked.add(node);
+      const folder = view.entryOf(node);
+      if (folder === null) continue;
+      const isOmitted = this.has(folder);
+      if (isOmitted !== tables.has(key.omitted(node))) {
+        for (const { united } of [folder, ...view.walk(folder.path)])
+          for (const each of united) if (seen.size < seen.add(each).size) yield each;
+      } else if (!isOmitted && this.chosen.length > 0) {
+        for (const { type, united } of view.children(folder.path) ?? [])
+          if (type === 'folder') pending.push(...united);
+      }
     }
+  }
+
+  private isChosen(folder: string): boolean {
+    return this.chosen.some((chosen) => isWithin(folder, chosen));
+  }
+
+  /** The topmost folder on this path that is neither chosen nor above a chosen one. */
+  private unchosenFolderOf(folder: string): string | null {
+    if (this.chosen.length === 0 || folder === '' || this.isChosen(folder)) return null;
+    return foldersOn(folder).find((each) => !this.above.has(each)) ?? null;
+  }
+}
+
+/** `a`, `a/b` and `a/b/c` for `a/b/c`. */
+function foldersOn(path: string): readonly string[] {
+  return path.split('/').map((_, index, names) => names.slice(0, index + 1).join('/'));
+}
+
+/** What to type so that this copy gets an omitted folder. */
+export function hintToReceive(omitted: OmittedFolders, folder: string): UserText {
+  return wn('config', [omitted.settingFor(folder)], { unset: true });
+}
+
+/** Says that a chosen folder is missing, as after a rename. */
+export class MissingFolderError extends WnError {
+  constructor(folder: string) {
+    super(
+      'failed',
+      say`this copy has only chosen folders, and the workspace has no folder ${namedPath(folder)}`,
+      {
+        hint: say`if it has another name now, choose that: ${wn('config', [ONLY, 'FOLDER'])}`,
+      },
+    );
+  }
+
+  /** Null if this view has all chosen folders. */
+  static of(source: { readonly config: Config; readonly view: View }): MissingFolderError | null {
+    const [folder] = new OmittedFolders(source).missing;
+    return folder === undefined ? null : new MissingFolderError(folder);
   }
 }
 

@@ -59,6 +59,7 @@ import type { ForkRepair } from '../repo/forkRepair.js';
 import type { KnownDamage } from '../repo/damage/record.js';
 import type { Deflate } from '../core/ports.js';
 import { formForPeer } from '../repo/blobs/api.js';
+import { omitsFolders } from '../repo/omittedFolders.js';
 
 /** About 9 MB. */
 const CHUNKS_PER_STEP = 64;
@@ -89,6 +90,10 @@ export class ReplicaStore implements SyncStore, BundleSource {
 
   get keepsAllVersions(): boolean {
     return this.replica.ports.isBare === true;
+  }
+
+  get omitsFolders(): boolean {
+    return omitsFolders(this.replica.config);
   }
 
   /** Returns the same object each time. */

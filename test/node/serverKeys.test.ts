@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import ssh2 from 'ssh2';
-import { startTlsClient, type TlsClientOptions } from '../../src/node/net/tls.js';
+import { dialTls, type TlsClientOptions } from '../../src/node/net/tls.js';
 import { formatOpenSshKey, keyPairFromSeed } from '../../src/node/opensshKey.js';
 import { startCommand } from '../../src/node/ssh/ssh2Client.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
@@ -27,9 +27,12 @@ describe('the key of a server', () => {
     const server = createTlsServer(own, (socket) => socket.on('error', () => undefined));
     const port = await portOf(server);
     const isTrusted = async (options: TlsClientOptions): Promise<boolean> => {
-      const socket = connect(port, HOST);
-      await once(socket, 'connect');
-      const secured = await startTlsClient(socket, HOST, PATIENCE_MS, options).catch(() => null);
+      const dial = async () => {
+        const socket = connect(port, HOST);
+        await once(socket, 'connect');
+        return socket;
+      };
+      const secured = await dialTls(dial, HOST, PATIENCE_MS, options).catch(() => null);
       secured?.destroy();
       return secured !== null;
     };

@@ -81,7 +81,7 @@ import { oldVersionsNotes } from '../results/oldVersions.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { isPartialCopy } from '../../repo/upkeep/api.js';
-import { WITHOUT } from '../../repo/omittedFolders.js';
+import { omitsFolders } from '../../repo/omittedFolders.js';
 import { pullFromAnySource, type CopySource, type FirstPull } from './firstPull.js';
 import { asInvited, checkNoRunner, enrolDevice } from './joinAsMember.js';
 import { isJoinUnfinished, noteJoinBegun, noteJoinFinished } from './unfinishedJoin.js';
@@ -329,7 +329,7 @@ async function identifySource(
   const { storage, folder, workspace } = endpoint;
   const name = defaultFolderName(endpoint.address);
   if (storage !== null) {
-    return findWorkspaceInStorage(context, storage, seed, null, WITHOUT in settings);
+    return findWorkspaceInStorage(context, storage, seed, null, omitsFolders({ settings }));
   }
   if (workspace !== null) return { workspace, name };
   if (endpoint.device !== null) {

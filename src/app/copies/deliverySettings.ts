@@ -66,7 +66,7 @@ export async function storeSettings(
 }
 
 function checkFitsAnchor(changes: Partial<Record<SettingName, SettingValue | null>>): void {
-  const ofFiles = ['receive.without', 'receive.tag', 'publish.link'] as const;
+  const ofFiles = ['receive.without', 'receive.only', 'receive.tag', 'publish.link'] as const;
   const writesFiles = 'receive.materialise' in changes && changes['receive.materialise'] !== false;
   if (!writesFiles && ofFiles.every((name) => changes[name] == null)) return;
   throw new WnError('usage', 'an anchor’s copy keeps all contents, and has no files', {

@@ -12,7 +12,7 @@ import {
   type JoinCredentials,
   type Remote,
 } from '../../repo/config/api.js';
-import { WITHOUT } from '../../repo/omittedFolders.js';
+import { ONLY, WITHOUT } from '../../repo/omittedFolders.js';
 import { saveStorageState } from '../../sync/storage/memory.js';
 import {
   gapsOfKind,
@@ -48,7 +48,7 @@ interface Fetched extends WithGaps, Partial<Pick<FirstPull, 'unwritten'>>, WithR
 export async function addSettings(
   context: Context,
   copy: RepositoryLocation,
-  { [WITHOUT]: _omitted, ...settings }: Config['settings'],
+  { [WITHOUT]: _omitted, [ONLY]: _chosen, ...settings }: Config['settings'],
 ): Promise<void> {
   if (Object.keys(settings).length === 0) return;
   await withRepositoryAt(context, copy, (repository) => {

@@ -2,7 +2,7 @@
 import type { Ticket } from '../../caps/ticket.js';
 import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import type { Config, Remote } from '../../repo/config/api.js';
-import { WITHOUT } from '../../repo/omittedFolders.js';
+import { omitsFolders } from '../../repo/omittedFolders.js';
 import { isWnUrl, normaliseAddress, parseAddressOfKind } from '../remotes/connect/address.js';
 import { checkServeCommand } from '../remotes/connect/dialSsh.js';
 import { endpointOf } from '../remotes/endpoint.js';
@@ -58,8 +58,12 @@ export async function sourceOfTicket(
 ): Promise<CopySource> {
   const { storage } = endpointOf(remote, context.cwd);
   if (storage === null) return { remote };
-  const found = await findWorkspaceInStorage(context, storage, seed, ws, WITHOUT in settings).catch(
-    rethrowIfBug,
-  );
+  const found = await findWorkspaceInStorage(
+    context,
+    storage,
+    seed,
+    ws,
+    omitsFolders({ settings }),
+  ).catch(rethrowIfBug);
   return found instanceof WnError ? { remote, error: found } : { remote, ...found };
 }

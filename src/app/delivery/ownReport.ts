@@ -31,6 +31,7 @@ import type { Repository } from '../workspace/repository.js';
 import type { Context } from '../workspace/context.js';
 import { announceFollowedTag, lastForgotten } from './followers.js';
 import { formerPlaceOf, notePlace, placeOf, placeOn } from './place.js';
+import { MissingFolderError } from '../../repo/omittedFolders.js';
 
 /** Without `serves`, the server shows the same state as in its last report. */
 type Facts = Pick<ServerReport, 'tag' | 'move' | 'outcome' | 'differs'> &
@@ -42,6 +43,11 @@ const withoutRoom = new WeakSet<Repository>();
 /** True for a copy whose files are for a service: it follows a tag, or publishes them. */
 export function isServer({ replica, arrivals }: Repository): boolean {
   return followedTagName(replica.config) !== null || arrivals.isPublishing;
+}
+
+/** Null for a server, which names the folder as the reason why it keeps its files. */
+export function missingChosenFolder(repository: Repository): MissingFolderError | null {
+  return isServer(repository) ? null : MissingFolderError.of(repository.replica);
 }
 
 /** Call this with the error of a sync, or with null after one that has worked. */

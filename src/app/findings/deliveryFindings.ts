@@ -12,12 +12,11 @@ import { firstFew } from '../../core/text/firstFew.js';
 import type { Publisher } from '../workspace/arrivals.js';
 import type { Repository } from '../workspace/repository.js';
 import { finding, repairOf, type CopyFinding } from './finding.js';
+import { missingChosenFolder } from '../delivery/ownReport.js';
 
 /** `scans` allows a look at each published file. */
-export function deliveryFindings(
-  { location, replica, work, arrivals }: Repository,
-  scans: boolean,
-): CopyFinding[] {
+export function deliveryFindings(repository: Repository, scans: boolean): CopyFinding[] {
+  const { location, replica, work, arrivals } = repository;
   const { publisher } = arrivals;
   const found: CopyFinding[] = [];
   const tagProblem = work.followed.problem;
@@ -31,6 +30,11 @@ export function deliveryFindings(
     const subject = publisher?.folder() ?? '';
     found.push(finding('unpublished', { subject, message: problem.message, repair }));
   }
+  const missing = missingChosenFolder(repository);
+  if (missing !== null)
+    found.push(
+      finding('missing_folder', { message: missing.message, repair: repairOf(missing, '') }),
+    );
   if (scans && publisher?.isOn() === true) found.push(...findingsBehindLink(publisher));
   const folder = join(location.data, ASIDE_FOLDER);
   const times = ignoringSystemErrors(() => readdirSync(folder).length) ?? 0;

@@ -35,6 +35,7 @@ const KINDS = {
   hook_due: { check: 'files', level: 'warning', holdsWork: false },
   hook_off: { check: 'files', level: 'problem', holdsWork: false },
   tag_missing: { check: 'files', level: 'problem', holdsWork: true },
+  missing_folder: { check: 'files', level: 'warning', holdsWork: false },
   unpublished: { check: 'files', level: 'problem', holdsWork: true },
   published_damaged: { check: 'files', level: 'problem', holdsWork: true },
   published_added: { check: 'files', level: 'warning', holdsWork: false },
@@ -99,6 +100,7 @@ const KINDS = {
   sync_failed: { check: 'remotes', level: 'problem', holdsWork: true },
   incomplete_remote: { check: 'remotes', level: 'warning', holdsWork: false },
   unsent_content: { check: 'remotes', level: 'warning', holdsWork: true },
+  lone_content: { check: 'remotes', level: 'problem', holdsWork: true },
   unsynced: { check: 'remotes', level: 'warning', holdsWork: true },
 
   background_failed: { check: 'service', level: 'problem', holdsWork: true },

@@ -20,7 +20,7 @@ import { backgroundFindings, problemFinding } from './backgroundFindings.js';
 import { backgroundStatus, type BackgroundStatus } from './backgroundStatus.js';
 import { deliveryFindings } from './deliveryFindings.js';
 import { fileFindings, readFilesStatus, type FilesStatus } from './fileFindings.js';
-import { finding, type CopyFinding } from './finding.js';
+import { finding, type CopyFinding, findingOfAdvice } from './finding.js';
 import { historyFindings, readHistoryStatus, type HistoryStatus } from './historyFindings.js';
 import { hookFindings } from './hookFindings.js';
 import { ownerFindings } from './ownerFindings.js';
@@ -31,6 +31,7 @@ import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { nonEmpty } from '../../core/collections.js';
 import { isServer } from '../delivery/ownReport.js';
+import { loneContentsAdvice } from '../remotes/loneContents.js';
 
 /** All that is known of a copy without a scan of its folder. Empty lists of `Elsewhere` are absent. */
 export interface StoredStatus extends HistoryStatus, BackgroundStatus, Partial<Elsewhere> {
@@ -97,6 +98,7 @@ export function findingsIn(
   // A live workspace has its own record of a commit that failed.
   const isRecorded = stored.problems.some(({ kind }) => kind === 'commit');
   const full = fullRemotes(repository);
+  const lone = loneContentsAdvice(replica);
   const ofFiles = (files === null ? [] : fileFindings(repository, files)).map((each) =>
     withRoomAsCause(each, full),
   );
@@ -114,6 +116,7 @@ export function findingsIn(
       remoteFindings(replica.config, remotes, replica.ports.clock.wallMs(), lag, full),
       recorded,
     ),
+    ...(lone === null ? [] : [findingOfAdvice('lone_content', lone)]),
     ...backgroundFindings(stored, remotes.length > 0),
   ];
 }

@@ -71,6 +71,7 @@ import { isUnknownMemberError } from '../../sync/session/hello.js';
 import type { PeerRoom } from '../../sync/session/roomNotices.js';
 import { forgetUploadTo, hasOpenUpload } from '../remotes/openUploads.js';
 import { noteDeclinedChunks, noteRoom } from '../remotes/noRoom.js';
+import { checkLoneContents } from '../remotes/loneContents.js';
 
 export const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
 /**
@@ -137,6 +138,7 @@ export class RemoteFollower {
   private heldBack: WnError | null = null;
   private peerRoom: PeerRoom | null = null;
   private notingRoom = Promise.resolve();
+  private peerOmitsFolders = false;
   /** The last time when both sides had the same commits. Null once `saveState` has stored it. */
   private inSyncMs: number | null = null;
   private peerHolds: () => readonly AdvertisedLogHead[] = () => [];
@@ -221,6 +223,8 @@ export class RemoteFollower {
       if (isAssumed && !hasOpenUpload(ports.storage, this.endpoint.device))
         await forgetUploadTo(ports.storage, name);
     }
+    const receiver = { remote: this.remote, omitsFolders: this.peerOmitsFolders };
+    await checkLoneContents(this.context, this.live.repository, [receiver]);
     const device = this.endpoint.mailbox?.device;
     if (device !== undefined) await saveRelayPeerVector(ports.storage, device, have);
   }
@@ -318,6 +322,7 @@ export class RemoteFollower {
               void savePeerProgram(storage, outcome);
               this.failures = 0;
               this.peerHolds = peerHolds;
+              this.peerOmitsFolders = outcome.peerOmitsFolders === true;
               this.inSyncMs = clock.wallMs();
               this.countChanges(received, sent, blobsReceived);
               session = this.sessionWith(outcome.peer);

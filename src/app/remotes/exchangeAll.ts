@@ -3,7 +3,7 @@
  * remote doesn't delay the others or their files. At the end, forwards what one remote sent to
  * those that lack it.
  */
-import { rethrowIfBug, adviceText, WnError } from '../../core/errors.js';
+import { rethrowIfBug, adviceText, WnError, messageAndHint } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
@@ -48,6 +48,7 @@ import {
 } from './learnedRemotes.js';
 import {
   gapsOfCopy,
+  gapsOfKind,
   gapsOfRight,
   gapsOfUnsentCommits,
   gapsOfVoidChanges,
@@ -60,7 +61,7 @@ import { missingContentCauses } from './noRoom.js';
 import { endpointOrNull } from './endpoint.js';
 import { exchangeThroughNearest } from './throughNearest.js';
 import { takeVoidReminder } from './voidReminder.js';
-import { tryAnnounce } from '../delivery/ownReport.js';
+import { tryAnnounce, missingChosenFolder } from '../delivery/ownReport.js';
 import { endOfOutcome, type ExchangeEnd } from './exchangeEnd.js';
 import {
   gapsIn,
@@ -71,6 +72,7 @@ import {
   type ExchangeTolerance,
   type ExchangeVerdict,
 } from './exchangeVerdict.js';
+import { checkLoneContents, loneContentsAdvice, type Receiver } from './loneContents.js';
 
 /**
  * Files are written once, after all exchanges, unless a remote takes this much longer than another.
@@ -174,6 +176,7 @@ export async function exchangeWithRemotes(
   const hasAnswer = outcomes.some(({ error }) => error === null);
   if (mode !== 'push' && hasAnswer) await fetchNeededVersions(context, here, shared);
   const files = await updater.flush();
+  if (mode !== 'pull') await checkLoneContents(context, here, receiversAmong(all, forwarded));
   const ends = await Promise.all(outcomes.map((one) => endOfOutcome(here, all, one)));
   const known = asConfigured(here, named.remotes);
   // The result lists all gaps, whatever the caller needs.
@@ -262,13 +265,15 @@ function asConfigured({ replica: { config } }: Repository, asked: readonly Remot
 }
 
 function notesAfterExchange(
-  { here: { replica }, lan, warnings, gaps }: ExchangeContext,
+  { here, lan, warnings, gaps }: ExchangeContext,
   ends: readonly ExchangeEnd[],
   verdict: ExchangeVerdict,
   missing: readonly UserText[],
   pendingBefore: number,
   voided: number,
 ): readonly UserText[] {
+  const { replica } = here;
+  const absent = missingChosenFolder(here);
   const hasMore = replica.view.waiting().pending > pendingBefore;
   // Without its genesis commit a copy shows nothing, so each exchange says why.
   const isEmpty = replica.authority.genesis() === null;
@@ -283,8 +288,17 @@ function notesAfterExchange(
     ...futureCommitWarnings(replica, early),
     ...entryWaitWarnings(replica).map(adviceText),
     ...missing,
+    ...(absent === null ? [] : [messageAndHint(absent)]),
     ...(voided > 0 ? [quarantineText(voided)] : []),
   ];
+}
+
+/** A mailbox keeps contents only for its device, which may not want them. */
+function receiversAmong(remotes: readonly Remote[], ends: readonly RemoteOutcome[]): Receiver[] {
+  return ends.flatMap(({ name, error, mailbox, omitsFolders = false }) => {
+    const remote = remotes.find((each) => each.name === name);
+    return remote === undefined || error !== null || mailbox ? [] : { remote, omitsFolders };
+  });
 }
 
 /** A push promises only that the work was accepted, and not that this copy is whole. */
@@ -296,11 +310,13 @@ async function gapsAfterExchange(
   hasVoided: boolean,
 ): Promise<readonly Gap[]> {
   const isReminded = await takeVoidReminder(replica.ports.storage);
+  const lone = mode === 'pull' ? null : loneContentsAdvice(replica);
   const ofCopy = mode === 'push' ? gapsOfUnsentCommits(replica) : gapsOfCopy(replica, missing);
   return [
     ...gapsOfRight(replica),
     ...(hasVoided || isReminded ? gapsOfVoidChanges(replica) : []),
     ...ofRemotes,
+    ...gapsOfKind('lone', lone === null ? [] : [adviceText(lone)]),
     ...ofCopy,
   ];
 }

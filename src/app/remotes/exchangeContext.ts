@@ -173,6 +173,7 @@ export interface ExchangeFacts extends SentCommits {
   readonly hadVoidEntries?: true | undefined;
   /** True if the device was offline and its mailbox has all that it is known to lack. */
   readonly mailbox: boolean;
+  readonly omitsFolders?: true | undefined;
   /** What the remote couldn't write. */
   readonly files?: FileTrouble | undefined;
   /** Chunks that the remote has no room for, and that this copy lacked at the time. */

@@ -210,6 +210,7 @@ async function trySession(
       files: report.peerFiles,
       declined: report.peerDeclined,
       peerHoldsBack: report.peerHoldsBack,
+      omitsFolders: report.peerOmitsFolders,
       hadVoidEntries: report.peerHadVoidEntries,
       ...{ error, mailbox: false, rejected, rejectedByPeer },
     };

@@ -32,6 +32,8 @@ export type GapKind =
   | 'content'
   /** A remote has no room for files from here. */
   | 'room'
+  /** No other copy has the content of files from here, because the remotes leave their folders out. */
+  | 'lone'
   /** Commits wait for their time, here or at a remote. */
   | 'clock'
   /** Commits from here wait at a remote for a decision of the group. */
@@ -109,7 +111,7 @@ export function mayCloseByItself(gap: Gap): boolean {
 }
 
 function concernsOwnWork({ kind }: Gap): boolean {
-  return kind === 'right' || kind === 'void' || kind === 'room';
+  return kind === 'right' || kind === 'void' || kind === 'room' || kind === 'lone';
 }
 
 const SYNC_ELSEWHERE = say`run ${elsewhere(wn('sync'))} on the other devices, then here`;

@@ -29,7 +29,7 @@ import { newestSentSeq, remoteStatuses, type RemoteStatus } from './remotes.js';
 import { loadSeedingState, saveSeedingState } from './seedingState.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
-import { omitsFolders, OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
+import { omitsFolders, OmittedFolders, ONLY, WITHOUT } from '../../repo/omittedFolders.js';
 
 export interface RemoteFailure {
   readonly name: string;
@@ -275,7 +275,7 @@ async function wantSkippedVersions(replica: Replica): Promise<void> {
     for await (const { node, ref } of allBlobWrites(replica))
       if (!omitted.hasNode(node)) replica.wanted.want(ref);
     await replica.flush(null);
-    if (omitted.paths.length > 0) return;
+    if (!omitted.isEmpty) return;
     await replica.configure(({ oldVersionsUpToMs: _, ...config }) => config);
   });
 }
@@ -297,8 +297,8 @@ export async function wantSmallVersionsAgain(replica: Replica): Promise<void> {
 export async function keepAllContents(replica: Replica): Promise<void> {
   if (omitsFolders(replica.config)) {
     await replica.transact(() =>
-      replica.configure(({ omittedFolders: _, ...config }) => {
-        const { [WITHOUT]: _folders, ...settings } = config.settings;
+      replica.configure(({ omittedFolders: _omitted, chosenFolders: _chosen, ...config }) => {
+        const { [WITHOUT]: _without, [ONLY]: _only, ...settings } = config.settings;
         return { ...config, settings, oldVersionsUpToMs: config.oldVersionsUpToMs ?? 0 };
       }),
     );

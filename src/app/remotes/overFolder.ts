@@ -36,6 +36,7 @@ import { noteHeldBack } from './overStream.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { checkForDamage } from '../workspace/healing.js';
+import { noteCallerHasContents } from './loneContents.js';
 
 export async function exchangeOverFolder(
   exchange: ExchangeContext,
@@ -74,9 +75,10 @@ export async function exchangeOverFolder(
       ...{ signal, isInProcess: true, onSent: exchange.noteSent, reports, farReports },
       wantsBlobs: !isDryRun && !isOnlyForReports,
     };
-    const { near: report } = await shared.read(() =>
+    const { near: report, far: farReport } = await shared.read(() =>
       syncStores(near, far, mode, { clock, rng }, options, (end) => shared.channel(end)),
     );
+    await noteCallerHasContents(there.replica, farReport);
     if (mode !== 'pull') {
       await asRemoteFault(remote, async () => {
         await dropRestampedCommits(there.own);

@@ -7,6 +7,7 @@ import { missingOldVersions, oldVersionsNotHere, omittedContents } from '../../r
 import type { Replica } from '../../repo/replica.js';
 import { countWithNoun } from './counted.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 export const FETCH_OLD_VERSIONS = wn('pull', { 'old-versions': true });
 
@@ -32,7 +33,7 @@ export async function withOldVersionsLeftOut(replica: Replica): Promise<WithOldV
 /** Completes “lacks …”. Null if this copy has all contents of the folders that it leaves out. */
 export async function omittedContentsText(replica: Replica): Promise<string | null> {
   if ((await omittedContents(replica)).every((ref) => replica.view.holdsBlob(ref))) return null;
-  return `large files in ${new OmittedFolders(replica).paths.join(', ')}, which this copy leaves out`;
+  return `large files in ${firstFew(new OmittedFolders(replica).paths)}, which this copy leaves out`;
 }
 
 /** Completes “lacks …” for all that this copy leaves to its remotes. Null if that is nothing. */

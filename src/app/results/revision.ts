@@ -3,7 +3,7 @@
  * tagged state or its beginning, `@` (now), `@~3` (three own commits back), a printed stamp, a time,
  * or one of Git's spellings: `HEAD~2`, `main`, `origin/main`, `@{u}`, `2.weeks.ago`.
  * Each resolves to a moment. That of a commit's id is what its author had. `HEAD` names the first commit
- * of `wn log`, with the present files. A time without a zone is local.
+ * of `wn log`, with the present files. `revisionId.ts` has its id. A time without a zone is local.
  */
 import { orNull, WnError } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
@@ -45,6 +45,7 @@ import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
 import type { StrongCommit } from '../../repo/strong/api.js';
 import { countWithNoun } from './counted.js';
 import { listedCommitBack, listedCommits } from './listedCommits.js';
+import { momentOfId } from './revisionId.js';
 import type { TimelineCommit } from './timeline.js';
 import { localTimeText, parseLocalTime } from '../../core/text/localTime.js';
 import { parseGitTime } from '../../core/text/gitTime.js';
@@ -80,7 +81,7 @@ export const RANGE = /^(?!\.+$)(.*?[^./]|)(\.{2,3})([^./].*|)$/;
 
 const OWN = /^@(?:~(\d{1,9}))?$/;
 /** Git's `REV~2`, `REV~`, `REV^` and `REV^1`. */
-const ANCESTOR = /^(.{1,200})(?:~(\d{0,9})|\^1?)$/;
+const ANCESTOR = /^(.{1,20000})(?:~(\d{0,9})|\^1?)$/;
 /** With no branches, Git's usual names for one all mean the whole history. */
 const BRANCH = /^(?:main|master)$/;
 const REMOTE_BRANCH = /^(?:(?:refs\/)?remotes\/)?([^/]+)(?:\/(?:main|master|HEAD))?$/;
@@ -125,6 +126,8 @@ export async function resolveRevision(
   // These come after the tags, because a tag may have such a name.
   const known = await resolveGitName(replica, text, nowMs);
   if (known !== null) return known;
+  const merged = momentOfId(replica, text);
+  if (merged !== null) return atNewestListed(replica, merged);
   if (!isIdPrefix(text)) {
     const hint = isTagName(text) ? say`${HINT}; ${TAGS_HINT}` : HINT;
     throw new WnError('usage', `not a revision: ${text}`, { hint });

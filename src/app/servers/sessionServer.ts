@@ -46,6 +46,8 @@ import { answerRunner, type RunnerHost } from '../runnerHost/answerRunner.js';
 import { RunnerLogPool } from '../runnerHost/logPool.js';
 import type { TurnQueues } from '../runnerHost/turns.js';
 import { checkForDamage } from '../workspace/healing.js';
+import { noteCallerHasContents } from '../remotes/loneContents.js';
+import type { Replica } from '../../repo/replica.js';
 
 /** Each session checks the caller's right. This check keeps a former member from holding a link. */
 const LINK_CHECK_MS = 60_000;
@@ -428,13 +430,18 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     if (report.ok && followed === null) savePeerFiles(report.peer, report.peerFiles ?? null);
     await Promise.all([
       checkpoints.save(),
-      live && savePeerProgram(storage, report),
+      live && noteCaller(shared.replica, report),
       live && finishFiles(live, channel, report, followed === null, reports),
       saving,
     ]);
     await host.afterExchange?.(workspace);
     return report;
   }
+}
+
+async function noteCaller(replica: Replica, report: SyncReport): Promise<void> {
+  await savePeerProgram(replica.ports.storage, report);
+  await noteCallerHasContents(replica, report);
 }
 
 function groupOf({ context, repository, shared }: LiveWorkspace): ConsensusClient {

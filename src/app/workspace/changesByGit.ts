@@ -25,6 +25,7 @@ import type { TreeEntry } from '../../tree/snapshot/entry.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { notesIn } from '../../tree/tasks/notes.js';
 import { readField } from '../../tree/text/readFields.js';
+import type { CleanedTasks } from './cleanedTasks.js';
 import type { RepositoryLocation } from './location.js';
 import { heldPath, type HeldPath } from '../../tree/paths/holds.js';
 import { withoutHeld } from '../../tree/scan/leftOut.js';
@@ -33,6 +34,8 @@ interface Checkout {
   readonly location: RepositoryLocation;
   readonly work: WorkCopy;
   readonly state: TreeState;
+  /** Absent if the workspace's data would go with its files. */
+  readonly cleaned?: CleanedTasks | undefined;
 }
 
 /** Something that a task has, and that a version of its file lacks. */
@@ -112,7 +115,10 @@ function lossIn(work: WorkCopy, { node, path }: TreeEntry, text: string): Loss |
 const PUT_AWAY = ['refs/stash', 'refs/stash^3', 'ORIG_HEAD'];
 
 /** A missing file that Git's index or newest commit still has was deleted by the user. */
-function removedTasks({ location }: Checkout, tasks: readonly TreeEntry[]): readonly HeldPath[] {
+function removedTasks(
+  { location, state, cleaned }: Checkout,
+  tasks: readonly TreeEntry[],
+): readonly HeldPath[] {
   if (tasks.length === 0) return [];
   const listed = (...args: readonly string[]): readonly string[] =>
     gitOutputOrNull(location.root, args)?.split('\0') ?? [];
@@ -120,9 +126,16 @@ function removedTasks({ location }: Checkout, tasks: readonly TreeEntry[]): read
     listed('ls-tree', '-r', '-z', '--name-only', commit);
   const putAway = new Set(PUT_AWAY.flatMap(filesOf));
   const tracked = new Set([...listed('ls-files', '-z'), ...filesOf('HEAD')]);
-  return tasks
-    .filter(({ path }) => putAway.has(path) && !tracked.has(path))
-    .map(({ path }) => leftOut(path, 'has removed this task'));
+  const untracked = tasks.filter(({ path }) => !tracked.has(path));
+  const { removed = [], others = [] } = Object.groupBy(untracked, ({ path }) =>
+    putAway.has(path) ? 'removed' : 'others',
+  );
+  return [
+    ...removed.map(({ path }) => leftOut(path, 'has removed this task')),
+    ...(cleaned?.among(state, others) ?? []).map(({ path }) =>
+      leftOut(path, 'seems to have removed this task, with all untracked files of its folder'),
+    ),
+  ];
 }
 
 /** Edits that Git has committed reach the workspace when their branch is merged. */

@@ -136,6 +136,8 @@ export interface Context extends World, TerminalAccess {
   readonly earlyLogin?: PrestartedSsh | null;
   /** How a schedule or `wn up` logs in by SSH, beyond what the user's settings say. */
   readonly sshLogin?: Pick<SystemSshSettings, 'ownKeys' | 'isFresh'>;
+  /** The words that start this program. Absent in the library, whose process is another program. */
+  readonly program?: readonly string[];
   /** The umask of a schedule or of a workspace under `wn up`, for its files and hooks. Default: the process's. */
   readonly umask?: number | undefined;
   /** The time after which an unused connection is closed, if not the usual half minute. */

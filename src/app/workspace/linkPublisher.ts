@@ -49,6 +49,7 @@ import {
 import {
   formerState,
   isTakenBack,
+  purgedState,
   storedFormOf,
   undisputedState,
   withFiles,
@@ -56,6 +57,7 @@ import {
   type EarlierState,
   type ShownState,
 } from './publishedState.js';
+import { MissingFolderError } from '../../repo/omittedFolders.js';
 
 const RECORD = 'published.json';
 const LOCK = 'published.lock';
@@ -76,6 +78,12 @@ interface PublishRecord extends OldFoldersRecord {
   readonly links?: Readonly<Record<string, number>>;
   /** Without this, the published folder may have links that lead outside. */
   readonly hasCheckedLinks?: boolean;
+}
+
+interface Attempt extends Pick<PublishRecord, 'key' | 'shown' | 'earlier' | 'served'> {
+  readonly failure: WnError | null;
+  /** True if the link leads to a state that knows all purges. */
+  readonly isPublished: boolean;
 }
 
 interface Prepared {
@@ -192,6 +200,7 @@ export class LinkPublisher implements Publisher {
     let to = '';
     let shown = last?.shown?.link === link.path ? last.shown : undefined;
     let earlier = last?.earlier;
+    let hasErased = false;
     const attempt = async (): Promise<void> => {
       await link.makeRoom();
       const damaged = await this.noteDamage(link);
@@ -206,6 +215,11 @@ export class LinkPublisher implements Publisher {
         to = releaseSuffix(work, 'to');
         purges = work.replica.purges.all.length;
         const chosen = this.newestState(link, shown);
+        const missing = MissingFolderError.of({
+          config: work.replica.config,
+          view: chosen.state.view,
+        });
+        if (missing !== null) throw missing;
         tagged = chosen.tagged;
         return chosen;
       };
@@ -221,6 +235,15 @@ export class LinkPublisher implements Publisher {
         ? undefined
         : await exclusive(() => Promise.resolve(this.wayBack(link, last)));
       if (back === undefined) {
+        // A chosen folder may stay missing for good, so a purge can't wait for the next state.
+        const isDue = newest instanceof MissingFolderError && erasedPurgesAt(link, last) < purges;
+        if (isDue && shown !== undefined) {
+          const former = shown;
+          shown = await this.show(link, damaged, exclusive, () =>
+            purgedState(work.replica, former),
+          );
+          hasErased = true;
+        }
         // If this fails as well, the findings name the damage.
         await repairFormer().catch(asErrorAt(link));
         throw newest;
@@ -237,14 +260,27 @@ export class LinkPublisher implements Publisher {
     const error = await attempt().catch(asErrorAt(link));
     if (error?.code === 'interrupted') throw error;
     const failure = error ? notPublishedError(context, link, work, to, error) : null;
+    const isPublished = failure === null || hasErased;
+    const isCurrent = seenKey !== null && work.replica.purges.all.length === purges;
+    const tried = { key, shown, earlier, served, failure, isPublished: isPublished && isCurrent };
+    await this.finish(link, last, tried, exclusive);
+    return failure;
+  }
+
+  /** Removes old folders, and records the attempt. */
+  private async finish(
+    link: PublishedLink,
+    last: PublishRecord | null,
+    { key, shown, earlier, served, failure, isPublished }: Attempt,
+    exclusive: Exclusive,
+  ): Promise<void> {
+    const { work } = this;
     const old = {
       retired: last?.retired ?? {},
-      purges: last?.links?.[link.path] ?? last?.purges ?? 0,
+      purges: erasedPurgesAt(link, last),
       served,
       fallback: shown?.build == null ? undefined : earlier?.[0]?.folder,
     };
-    const isPublished =
-      failure === null && seenKey !== null && work.replica.purges.all.length === purges;
     const cleaned = await this.oldFolders(link).cleanUp(old, isPublished);
     const record: PublishRecord = {
       key,
@@ -267,7 +303,6 @@ export class LinkPublisher implements Publisher {
           work.lockTimeoutMs,
         ),
       ).catch(rethrowIfBug);
-    return failure;
   }
 
   /** What the record says was published, newest first, without the states that were taken back. */
@@ -467,6 +502,7 @@ export class LinkPublisher implements Publisher {
         ? [...view.frontier(), strong.index, purges.all.length].join(' ')
         : followed.key;
     const parts = [this.folder(), settingOf(config, 'receive.without'), state];
+    if (settingOf(config, 'receive.only') !== '') parts.push(settingOf(config, 'receive.only'));
     if (settingOf(config, 'receive.conflicts') === 'take') parts.push('take');
     return state && JSON.stringify(parts);
   }
@@ -479,6 +515,10 @@ export class LinkPublisher implements Publisher {
     const bytes = this.work.replica.ports.storage.readSync(RECORD);
     return decodeCheckedJson(bytes) as PublishRecord | null;
   }
+}
+
+function erasedPurgesAt({ path }: PublishedLink, record: PublishRecord | null): number {
+  return record?.links?.[path] ?? record?.purges ?? 0;
 }
 
 function asErrorAt({ folders }: PublishedLink): (error: unknown) => WnError {

@@ -29,6 +29,7 @@ import { utf8 } from '../../core/bytes.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { withoutChangesByGit } from './changesByGit.js';
+import { CleanedTasks } from './cleanedTasks.js';
 import {
   isOrphanedWorktreeData,
   missingWorkspaceError,
@@ -49,6 +50,7 @@ export function canDataOutliveFiles({ root, data }: RepositoryLocation): boolean
 }
 
 export class MarkedCopy extends WorkCopy {
+  readonly cleaned: CleanedTasks;
   /** The last record of the tree state whose files were compared with Git's index. */
   private checkedRecord: number | null = null;
 
@@ -57,6 +59,7 @@ export class MarkedCopy extends WorkCopy {
     ...rest: ConstructorParameters<typeof WorkCopy>
   ) {
     super(...rest);
+    this.cleaned = new CleanedTasks(location.root, this);
   }
 
   /** True if the next update of the files will write them again. */
@@ -95,7 +98,9 @@ export class MarkedCopy extends WorkCopy {
       await this.writeNote(MARKED);
       withFileErrors(root, () => ensureFolderDurably(root, 0o777));
     }
-    return super.transact(work);
+    return super.transact((state, finished) =>
+      work(state, finished).finally(() => this.cleaned.save()),
+    );
   }
 
   override async commit(options: CommitOptions): Promise<CommitOutcome> {
@@ -111,6 +116,8 @@ export class MarkedCopy extends WorkCopy {
     if (this.wasRemoved) await this.forgetRemovedFiles(state);
     // Only now, so that the next command repeats the step above after a kill.
     await this.markFolder(state);
+    this.cleaned.checkBeforeNewTasks(state);
+    await this.cleaned.save();
     return super.materialise(state, beforeOwn);
   }
 

@@ -25,6 +25,8 @@ import {
 } from '../../tree/hold/disputes.js';
 import { hashOfFiles, listStateFiles, type StateFile } from './publishedFiles.js';
 
+const LOST_STATE = 'the published state isn’t in the history any more';
+
 interface StoredMoment {
   readonly frontier: readonly (readonly [LogId, number])[];
   readonly strongIndex: number;
@@ -72,10 +74,16 @@ export function storedFormOf(state: StateAtMoment): StoredMoment & Pick<ShownSta
 
 /** Throws if a purge, a revocation or a restore has changed that part of the history. */
 export function formerState(replica: Replica, shown: ShownState): ChosenState {
-  const { later, hash, build, tagged } = shown;
-  const former = isInHistory(replica, shown) && withFiles(replica, stateOf(replica, shown, later));
-  if (former && hashOfFiles(former.files) === hash) return { ...former, later, build, tagged };
-  throw new WnError('not_found', 'the published state isn’t in the history any more');
+  const former = purgedState(replica, shown);
+  if (hashOfFiles(former.files) === shown.hash) return former;
+  throw new WnError('not_found', LOST_STATE);
+}
+
+/** A published state as the history has it now, without the files that were purged since. */
+export function purgedState(replica: Replica, shown: ShownState): ChosenState {
+  const { later, build, tagged } = shown;
+  if (!isInHistory(replica, shown)) throw new WnError('not_found', LOST_STATE);
+  return { ...withFiles(replica, stateOf(replica, shown, later)), later, build, tagged };
 }
 
 /**

@@ -375,7 +375,10 @@ export function repositoryFromReplica(
     guard: (state, scanned, moves) => {
       const all = work instanceof MarkedCopy ? work.withoutRemovedFiles(scanned, moves) : scanned;
       const isInGit = gitWorkTreeRoot(location.root) !== null;
-      const found = isInGit ? withoutChangesByGit({ location, work, state }, all, moves) : all;
+      const cleaned = work instanceof MarkedCopy ? work.cleaned : undefined;
+      const found = isInGit
+        ? withoutChangesByGit({ location, work, state, cleaned }, all, moves)
+        : all;
       return repository.extraGuard?.(state, found, moves) ?? found;
     },
     hooks: workCopyHooks(context, { location, replica }, replica, () => repository.arrivals),

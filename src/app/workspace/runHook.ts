@@ -11,6 +11,7 @@ import type { Context } from './context.js';
 import { interruptedError } from './failure.js';
 import { GuardedCommand } from './guardedCommand.js';
 import type { RepositoryLocation } from './location.js';
+import { pathWithProgram } from './programForHooks.js';
 
 /** Only the end of a hook's output is kept, since a hook may print without end. */
 const OUTPUT_BYTES_MAX = 16 * 1024;
@@ -89,12 +90,14 @@ async function startHook(
   // These belong to the command that happens to run the hook, and would mislead a `wn` in the hook.
   const env = { ...context.env, WN_DIR: undefined, WN_TOKEN: undefined, PWD: folder };
   const line = settingOf(replica.config, `hooks.${name}`);
+  const PATH = pathWithProgram(context);
   let tail = Buffer.alloc(0);
   const command = new GuardedCommand(
     { ...context, cwd: folder, env },
     { line: isPublishing ? FIXED_UMASK + line : line, input: pathList(paths) },
     {
       ...WITHOUT_SYNCED_PROGRAMS,
+      ...(PATH !== undefined && { PATH }),
       WN_HOOK: name,
       WN_WORKSPACE: location.root,
       ...(build !== undefined && { WN_BUILD: build ?? '' }),

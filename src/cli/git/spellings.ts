@@ -373,7 +373,7 @@ export const GIT_SPELLINGS: Readonly<Record<string, readonly GitSpelling[]>> = {
     {
       git: ['sparse-checkout …'],
       why: 'a setting chooses the folders of a copy',
-      hint: say`to leave one out: ${wn('config', ['receive.without', 'FOLDER'])}`,
+      hint: say`to have only one here: ${wn('config', ['receive.only', 'FOLDER'])}`,
     },
     {
       git: ['lfs …'],

@@ -209,7 +209,7 @@ const GIT_DIFFERENCES: Readonly<Record<string, readonly (readonly [git: string, 
       ],
       ['filter-repo', 'To erase a file from all copies, see wn help purge.'],
       ['init --bare', 'Any copy can be the hub: wn clone . HOST:DIR'],
-      ['sparse-checkout', 'To leave a folder out of this copy: wn config receive.without FOLDER'],
+      ['sparse-checkout', 'To have only one folder in this copy: wn config receive.only FOLDER'],
       ['lfs', 'wn stores large files by itself.'],
     ],
   };

@@ -52,6 +52,7 @@ export const changeFlags = {
   exact: Flags.boolean({
     description: 'Don’t escape control characters in a patch that goes to a file or a pipe.',
   }),
+  'no-renames': Flags.boolean({ description: 'Show a renamed file as deleted and added.' }),
   'find-renames': idleFlag(
     ['no-ext-diff', 'no-textconv', 'patience', 'histogram', 'minimal', 'color-moved', 'binary'],
     'M',
@@ -111,6 +112,7 @@ export abstract class HistoryCommand<Class extends DeclaredArgsAndFlags, Result>
       isTty: this.context.stdout.isTty || isColoured || words !== undefined,
       exact: flags.exact,
       endsWithNull: flags.null,
+      splitsMoves: flags['no-renames'],
       words,
       hunks: { context: flags.unified, ignoredSpace },
       kinds: flags['diff-filter'] === undefined ? undefined : parseKinds(flags['diff-filter']),

@@ -11,10 +11,16 @@ import {
   parseGivenSettings,
   settingsFromStart,
 } from '../../app/copies/newCopySettings.js';
-import { omitInCopy, settingsWithout } from '../../app/copies/omitFolders.js';
+import { folderSettings, omitInCopy } from '../../app/copies/omitFolders.js';
 import { endingOfCopy, type CopyResult } from '../../app/copies/copyEnding.js';
 
 export const newCopyFlags = {
+  only: Flags.string({
+    helpValue: 'FOLDER',
+    multiple: true,
+    description:
+      'Write only this folder, and the files in the folders above it. This hides nothing: the copy gets all commits, and may fetch any file.',
+  }),
   without: Flags.string({
     helpValue: 'FOLDER',
     multiple: true,
@@ -36,15 +42,14 @@ export const serveCommandFlag = Flags.string({
 /** `settings` are for the copy's start. `finish` applies the rest, once the copy exists. */
 export function newCopySetup(context: Context, flags: Partial<InferredFlags<typeof newCopyFlags>>) {
   const config = parseGivenSettings(context, flags.config);
-  const settings = { ...settingsFromStart(config), ...settingsWithout(flags.without) };
+  const settings = { ...settingsFromStart(config), ...folderSettings(flags) };
   const finish = async <Copy extends CopyResult & { readonly path: string }>(
     copy: Copy,
   ): Promise<Outcome<Copy>> => {
     pointHintsAt(context, relativeWithSlashes(context.cwd, copy.path));
     const location = repositoryLocationAt(copy.path);
     if (location !== null) await warnOfSyncPrograms(context, location);
-    for (const text of await omitInCopy(context, copy.path, flags.without))
-      await notice(context, text);
+    for (const text of await omitInCopy(context, copy.path, flags)) await notice(context, text);
     return endingOfCopy(copy, await applyGivenSettings(context, copy.path, config));
   };
   return { settings, finish };

@@ -1,6 +1,6 @@
 /** Which changes of files a command prints, and in which form. */
 import { unifiedDiffHunks, type HunkOptions } from '../../crdt/diff/diff.js';
-import type { FileComparison, FileDiff } from '../../tree/history/compare.js';
+import { compareFiles, type FileComparison, type FileDiff } from '../../tree/history/compare.js';
 
 /** If several flags ask for a list, the first of these wins. */
 export const LIST_FORMS = ['name-only', 'name-status', 'numstat', 'stat', 'shortstat'] as const;
@@ -18,6 +18,7 @@ export interface ChangeView extends PatchView {
   readonly list: (typeof LIST_FORMS)[number] | null;
   readonly patch: boolean;
   readonly endsWithNull: boolean;
+  readonly splitsMoves: boolean;
   /** Undefined for all. */
   readonly kinds: readonly FileDiff['change'][] | undefined;
 }
@@ -25,10 +26,10 @@ export interface ChangeView extends PatchView {
 /** Leaves out the changes that the view doesn't want, and gives the others its hunks. */
 export function* applyView<Change extends FileComparison>(
   changes: Iterable<Change>,
-  { kinds, hunks: options = {} }: ChangeView,
+  { kinds, splitsMoves, hunks: options = {} }: ChangeView,
 ): Generator<Change> {
   const isUsual = options.context === undefined && options.ignoredSpace === undefined;
-  for (const change of changes) {
+  for (const change of splitsMoves ? withoutMoves(changes) : changes) {
     const { diff, before, after } = change;
     if (kinds?.includes(diff.change) === false) continue;
     if (isUsual || diff.binary !== undefined) {
@@ -41,5 +42,18 @@ export function* applyView<Change extends FileComparison>(
     );
     if (diff.change !== 'modified' || hunks.length + attributes.length > 0)
       yield { ...change, diff: { ...diff, hunks, attributes } };
+  }
+}
+
+function* withoutMoves<Change extends FileComparison>(
+  changes: Iterable<Change>,
+): Generator<Change> {
+  for (const change of changes) {
+    const { diff, before, after } = change;
+    if (diff.change !== 'moved') yield change;
+    else {
+      yield { ...change, diff: compareFiles(before, null)!, after: null };
+      yield { ...change, diff: compareFiles(null, after)!, before: null };
+    }
   }
 }

@@ -37,7 +37,7 @@ export async function withFileCount<Result extends JoinResult>(
   const location = repositoryLocationAt(folder ?? outcome.path);
   if (location === null) return outcome;
   const facts = await withRepositoryAt(context, location, async ({ replica }) => ({
-    files: new OmittedFolders(replica).paths.length > 0 ? undefined : countFiles(replica.view),
+    files: new OmittedFolders(replica).isEmpty ? countFiles(replica.view) : undefined,
     hasMembers: replica.authority.roster.isStarted,
   })).catch(rethrowIfBug);
   return facts instanceof WnError ? outcome : { ...outcome, ...facts };

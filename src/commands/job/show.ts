@@ -1,7 +1,7 @@
 /** Shows a job's command and progress. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { printTextsIn } from '../../core/phrase.js';
-import { jobDetails, type JobDetails } from '../../jobs/client/details.js';
+import { jobDetails, type JobDetails } from '../../jobs/details/jobDetails.js';
 import { renderJobSteps } from '../../cli/render/steps.js';
 import { jobArgs } from '../../cli/options/jobControlCommand.js';
 import { ownJobOrName } from '../../jobs/client/findByName.js';

@@ -41,13 +41,13 @@ import { noteOwnBuild } from '../../jobs/builds/ownBuilds.js';
 import { buildToRunOn } from '../../jobs/builds/stateOfBuilds.js';
 import { findJobOrThrow, ownJobOrName } from '../../jobs/client/findByName.js';
 import { DEFAULT_QUEUE } from '../../jobs/client/parseSpec.js';
-import { isTrigger, type LoadedTrigger } from '../../jobs/triggers/progress.js';
 import { triggerJobSpec } from '../../jobs/triggers/triggerSpec.js';
 import { writersWithoutExecute } from '../../jobs/triggers/status.js';
 import { isWatched } from '../../jobs/triggers/changes.js';
 import type { Replica } from '../../repo/replica.js';
 import type { CommandContext } from '../../cli/context.js';
 import { cancellingOnSignal } from '../../jobs/client/cancelOnSignal.js';
+import { isTrigger, type LoadedTrigger } from '../../jobs/client/triggerFile.js';
 
 interface SubmitResult extends JobStatus {
   /** False if a job with this key existed already. */

@@ -30,7 +30,7 @@ export interface Signatures {
   'cap show': { args: [Word]; switches: never; options: never };
   'cap verify': { args: [(Word | undefined)?]; switches: never; options: never };
   'claim': { args: [...PathArgument[]]; switches: 'by-path' | 'show' | 'commit'; options: 'next' | 'message' | 'm' | 'kill-after' | 'for' | 'wait' | 'timeout' | 'ticket' | 'as' };
-  'clone': { args: [Word, (Word | undefined)?]; switches: 'grant' | 'install' | 'fresh'; options: 'as' | 'act' | 'path' | 'for' | 'without' | 'config' | 'serve-command' };
+  'clone': { args: [Word, (Word | undefined)?]; switches: 'grant' | 'install' | 'fresh'; options: 'as' | 'act' | 'path' | 'for' | 'only' | 'without' | 'config' | 'serve-command' };
   'close': { args: [(PathArgument | undefined)?]; switches: 'force'; options: 'message' | 'm' | 'status' | 'token' | 'timeout' };
   'commit': { args: [...PathArgument[]]; switches: 'strong' | 'edit' | 'e' | 'no-edit' | 'all' | 'a' | 'no-verify' | 'n' | 'allow-empty-message' | 'show-diff' | 'v' | 'resume' | 'drop' | 'force' | 'allow-mass-change' | 'disk-gone' | 'trust-clock'; options: 'message' | 'm' | 'token' | 'timeout' | 'file' | 'F' | 'expect' };
   'completion': { args: [('bash' | 'zsh' | 'fish')]; switches: never; options: 'line' };
@@ -41,7 +41,7 @@ export interface Signatures {
   'device rename': { args: [Word]; switches: never; options: never };
   'device retire': { args: []; switches: 'force' | 'dry-run' | 'offline'; options: never };
   'device revoke': { args: [Word]; switches: 'with-invited' | 'force' | 'dry-run' | 'offline'; options: 'since' | 'recovery-key' | 'timeout' };
-  'diff': { args: [...PathArgument[]]; switches: 'cached' | 'patch' | 'p' | 'no-patch' | 's' | 'stat' | 'numstat' | 'shortstat' | 'name-only' | 'name-status' | 'null' | 'z' | 'ignore-all-space' | 'w' | 'ignore-space-change' | 'b' | 'ignore-space-at-eol' | 'word-diff' | 'color-words' | 'exact' | 'find-renames' | 'M' | 'reverse' | 'R' | 'exit-code'; options: 'from' | 'to' | 'diff-filter' | 'unified' | 'U' | 'color' };
+  'diff': { args: [...PathArgument[]]; switches: 'cached' | 'patch' | 'p' | 'no-patch' | 's' | 'stat' | 'numstat' | 'shortstat' | 'name-only' | 'name-status' | 'null' | 'z' | 'ignore-all-space' | 'w' | 'ignore-space-change' | 'b' | 'ignore-space-at-eol' | 'word-diff' | 'color-words' | 'exact' | 'no-renames' | 'find-renames' | 'M' | 'reverse' | 'R' | 'exit-code'; options: 'from' | 'to' | 'diff-filter' | 'unified' | 'U' | 'color' };
   'difftool': { args: [...PathArgument[]]; switches: 'gui' | 'g' | 'no-gui' | 'dir-diff' | 'd' | 'no-prompt' | 'y' | 'prompt' | 'trust-exit-code' | 'cached'; options: 'tool' | 't' | 'extcmd' | 'x' | 'from' | 'to' };
   'doctor': { args: []; switches: 'all' | 'strict'; options: 'timeout' };
   'down': { args: [(Word | undefined)?]; switches: 'all'; options: never };
@@ -67,10 +67,10 @@ export interface Signatures {
   'job show': { args: [Word]; switches: never; options: never };
   'job submit': { args: [...Word[]]; switches: 'trust-writers' | 'force' | 'wait'; options: 'input' | 'at' | 'on' | 'daily' | 'output' | 'name' | 'key' | 'queue' | 'priority' | 'after' | 'timeout' | 'retries' | 'env' };
   'job wait': { args: [Word, ...Word[]]; switches: never; options: never };
-  'join': { args: [(Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?]; switches: 'fresh' | 'no-lan'; options: 'via' | 'as' | 'serve-command' | 'without' | 'config' | 'relay' };
+  'join': { args: [(Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?]; switches: 'fresh' | 'no-lan'; options: 'via' | 'as' | 'serve-command' | 'only' | 'without' | 'config' | 'relay' };
   'leave': { args: []; switches: 'force' | 'dry-run'; options: never };
   'list': { args: [...Word[]]; switches: 'reverse' | 'deleted'; options: 'sort' | 'at' | 'limit' | 'n' | 'after' | 'fields' };
-  'log': { args: [...PathArgument[]]; switches: 'last-sync' | 'all-match' | 'invert-grep' | 'fixed-strings' | 'F' | 'ignore-case' | 'i' | 'reverse' | 'all' | 'patch' | 'p' | 'no-patch' | 's' | 'stat' | 'numstat' | 'shortstat' | 'name-only' | 'name-status' | 'null' | 'z' | 'ignore-all-space' | 'w' | 'ignore-space-change' | 'b' | 'ignore-space-at-eol' | 'word-diff' | 'color-words' | 'exact' | 'find-renames' | 'M' | 'oneline' | 'abbrev-commit' | 'decorate' | 'follow' | 'E' | 'each' | 'graph'; options: 'since' | 'until' | 'search' | 'S' | 'changed-lines' | 'G' | 'grep' | 'author' | 'limit' | 'n' | 'after' | 'max-count' | 'skip' | 'diff-filter' | 'unified' | 'U' | 'color' | 'format' | 'date' };
+  'log': { args: [...PathArgument[]]; switches: 'last-sync' | 'all-match' | 'invert-grep' | 'fixed-strings' | 'F' | 'ignore-case' | 'i' | 'reverse' | 'all' | 'patch' | 'p' | 'no-patch' | 's' | 'stat' | 'numstat' | 'shortstat' | 'name-only' | 'name-status' | 'null' | 'z' | 'ignore-all-space' | 'w' | 'ignore-space-change' | 'b' | 'ignore-space-at-eol' | 'word-diff' | 'color-words' | 'exact' | 'no-renames' | 'find-renames' | 'M' | 'oneline' | 'abbrev-commit' | 'decorate' | 'follow' | 'E' | 'each' | 'graph'; options: 'since' | 'until' | 'search' | 'S' | 'changed-lines' | 'G' | 'grep' | 'author' | 'limit' | 'n' | 'after' | 'max-count' | 'skip' | 'diff-filter' | 'unified' | 'U' | 'color' | 'format' | 'date' };
   'mcp': { args: []; switches: never; options: 'for' | 'timeout' };
   'member add': { args: [Word]; switches: 'ci' | 'yes' | 'y'; options: 'role' | 'act' | 'path' | 'expires' | 'key' | 'valid-for' | 'via' | 'out' | 'recovery-key' | 'timeout' };
   'member init': { args: []; switches: 'dry-run' | 'yes' | 'y'; options: 'name' | 'person' | 'leave-out' | 'recovery-key' | 'timeout' };
@@ -112,7 +112,7 @@ export interface Signatures {
   'schedule run': { args: []; switches: 'commit'; options: 'jitter' | 'tolerate' | 'variables' };
   'serve': { args: [(PathArgument | undefined)?]; switches: 'stdio' | 'lan'; options: 'listen' | 'relay' };
   'set': { args: [PathArgument, Word, ...Word[]]; switches: 'strong' | 'force'; options: 'message' | 'm' | 'token' | 'timeout' | 'expect' | 'ticket' | 'as' };
-  'show': { args: [...Word[]]; switches: 'raw' | 'patch' | 'p' | 'no-patch' | 's' | 'stat' | 'numstat' | 'shortstat' | 'name-only' | 'name-status' | 'null' | 'z' | 'ignore-all-space' | 'w' | 'ignore-space-change' | 'b' | 'ignore-space-at-eol' | 'word-diff' | 'color-words' | 'exact' | 'find-renames' | 'M' | 'oneline' | 'abbrev-commit' | 'decorate' | 'each' | 'strong' | 'receipt'; options: 'at' | 'diff-filter' | 'unified' | 'U' | 'color' | 'format' | 'date' | 'nonce' | 'timeout' | 'ticket' | 'as' };
+  'show': { args: [...Word[]]; switches: 'raw' | 'patch' | 'p' | 'no-patch' | 's' | 'stat' | 'numstat' | 'shortstat' | 'name-only' | 'name-status' | 'null' | 'z' | 'ignore-all-space' | 'w' | 'ignore-space-change' | 'b' | 'ignore-space-at-eol' | 'word-diff' | 'color-words' | 'exact' | 'no-renames' | 'find-renames' | 'M' | 'oneline' | 'abbrev-commit' | 'decorate' | 'each' | 'strong' | 'receipt'; options: 'at' | 'diff-filter' | 'unified' | 'U' | 'color' | 'format' | 'date' | 'nonce' | 'timeout' | 'ticket' | 'as' };
   'stats': { args: []; switches: 'advice' | 'prometheus'; options: never };
   'status': { args: [...PathArgument[]]; switches: 'all' | 'short' | 's' | 'porcelain' | 'null' | 'z' | 'ignored' | 'no-untracked' | 'branch' | 'b' | 'check'; options: 'device' | 'max-lag' };
   'strong list': { args: [...PathArgument[]]; switches: never; options: never };

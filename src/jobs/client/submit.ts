@@ -41,7 +41,7 @@ import { parseDuration } from '../../tree/fields/dates.js';
 import { asTyped, corrected, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
-import { deleteCancelledTrigger, registerTrigger } from '../triggers/register.js';
+import { deleteCancelledTrigger, registerTrigger } from './triggerFile.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
 
 /** The value of the field `run`, with only those settings that the submitter gave. */

@@ -1,8 +1,8 @@
 /** Marks the due triggers among the open jobs as woken, so that they reach a worker as due jobs do. */
 import type { SharedReplica } from '../../sync/shared.js';
 import type { LoadedJob } from '../client/load.js';
-import { isTrigger } from '../triggers/progress.js';
 import { nextRun } from '../triggers/verdict.js';
+import { isTrigger } from '../client/triggerFile.js';
 
 /** In a busy workspace, judging the triggers takes at most this share of the time. */
 const TIME_SHARE = 0.25;

@@ -12,13 +12,8 @@ import { entryAuthorHadExecuteRight } from '../client/load.js';
 import { encodeStoredState } from '../client/storedState.js';
 import { checkExecuteRight } from '../client/submit.js';
 import { toStrongWrites } from '../client/transitions.js';
-import {
-  APPROVED_FIELD,
-  approvedState,
-  expectSameProgress,
-  isTrigger,
-  type LoadedTrigger,
-} from './progress.js';
+import { APPROVED_FIELD, approvedState, expectSameProgress } from './progress.js';
+import { isTrigger, type LoadedTrigger } from '../client/triggerFile.js';
 
 const TRIES_MAX = 5;
 

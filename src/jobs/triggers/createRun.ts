@@ -25,15 +25,10 @@ import { encodeStoredState } from '../client/storedState.js';
 import { toStrongWrites } from '../client/transitions.js';
 import { timeText } from '../model/job.js';
 import { nextDailyMs } from './daily.js';
-import {
-  expectSameProgress,
-  isTrigger,
-  lastUsedNumber,
-  SEEN_FIELD,
-  type LoadedTrigger,
-} from './progress.js';
+import { expectSameProgress, lastUsedNumber, SEEN_FIELD } from './progress.js';
 import { revisionOfRun } from './revisions.js';
 import { nextRun, type DueRun } from './verdict.js';
+import { isTrigger, type LoadedTrigger } from '../client/triggerFile.js';
 
 /** The keys of a trigger's field `run` that each of its runs gets. */
 const INHERITED = ['on', 'output', 'env', 'queue', 'priority', 'timeout', 'retries'];

@@ -8,26 +8,18 @@ import type { Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { momentOfState, type StoredMoment } from '../../repo/tags/api.js';
 import { parseDate } from '../../tree/fields/dates.js';
-import { findRun, LAST_RUN_FIELD } from '../../tree/history/triggerRuns.js';
-import { decidedField, trustedField, type LoadedJob } from '../client/load.js';
+import { LAST_RUN_FIELD } from '../../tree/history/triggerRuns.js';
+import { decidedField, trustedField } from '../client/load.js';
 import { isCount } from '../client/parseSpec.js';
 import { decodeStoredState } from '../client/storedState.js';
 import { expectLastWrite, expectUnchanged } from '../client/transitions.js';
-import { JOBS_FOLDER, type Job, type TriggerSpec } from '../model/job.js';
+import { highestRunNumber, type LoadedTrigger } from '../client/triggerFile.js';
 import { nextDailyMs } from './daily.js';
 
 /** The state of the last run. */
 export const SEEN_FIELD = 'seen';
 /** The state up to which a member has approved the commits of writers. */
 export const APPROVED_FIELD = 'approved';
-
-export interface LoadedTrigger extends LoadedJob {
-  readonly job: Job & { readonly trigger: TriggerSpec };
-}
-
-export function isTrigger(found: LoadedJob | null): found is LoadedTrigger {
-  return found?.job.trigger != null;
-}
 
 export interface TriggerState {
   readonly stored: StoredMoment;
@@ -59,18 +51,6 @@ function openState(replica: Replica, state: string, what: string): TriggerState 
 export function lastUsedNumber(replica: Replica, { node, job }: LoadedTrigger): number {
   const number = trustedField(replica, node, LAST_RUN_FIELD);
   return isCount(number) ? number : highestRunNumber(replica, job.name);
-}
-
-/** Reads the names of all jobs. */
-export function highestRunNumber(replica: Replica, trigger: string): number {
-  const { view, index } = replica;
-  return (view.entry(JOBS_FOLDER)?.united ?? [])
-    .flatMap((folder) => index.namesEverIn(folder))
-    .map((name) =>
-      Number(name.startsWith(`${trigger}-`) && name.slice(trigger.length + 1, -'.md'.length)),
-    )
-    .filter((number) => isCount(number) && findRun(replica, trigger, number) !== null)
-    .reduce((a, b) => Math.max(a, b), 0);
 }
 
 /** The time of a daily trigger's next run. Days on which it was cancelled don't count. */

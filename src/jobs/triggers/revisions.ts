@@ -6,8 +6,7 @@ import { momentOfCommit, type CommitMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { WatchedCommit } from './changes.js';
 import type { DueRun } from './verdict.js';
-
-const ID_CHARS = 10;
+import { SHORT_ID_CHARS } from '../../tree/history/undoMessage.js';
 
 type Ref = WatchedCommit['ref'];
 
@@ -17,7 +16,7 @@ export function shortIdOf({ history, strong }: Replica, ref: Ref): string {
     typeof ref === 'number'
       ? strong.history.commit(ref).request
       : history.commit(commitsOfChange(history, ref).at(-1)!).id;
-  return showId(id).slice(0, ID_CHARS);
+  return showId(id).slice(0, SHORT_ID_CHARS);
 }
 
 /** The newest commit that the run is for. */

@@ -12,11 +12,11 @@ import { shownJob } from '../client/findByName.js';
 import { entryAuthorHadExecuteRight, submitterOf, type LoadedJob } from '../client/load.js';
 import { isFinished, type JobState } from '../model/job.js';
 import { triggerWaitText } from '../model/scheduling.js';
-import { isTrigger, type LoadedTrigger } from './progress.js';
 import { headsAmong, shortIdOf } from './revisions.js';
 import { isUnderWay, judgeTrigger, lastRunOf, type TriggerVerdict } from './verdict.js';
 import { capsInForce } from '../../app/rights/chains.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
+import { isTrigger, type LoadedTrigger } from '../client/triggerFile.js';
 
 export interface TriggerStatus {
   readonly trigger: string;

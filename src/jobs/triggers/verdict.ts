@@ -13,13 +13,8 @@ import { entryAuthorHadExecuteRight, jobOfNode, type LoadedJob } from '../client
 import { isFinished } from '../model/job.js';
 import { changesBetween, isWatched, mayBePurgedSince, type WatchedCommit } from './changes.js';
 import { endOfBurstMs, isMadeByJob } from './commitKinds.js';
-import {
-  approvedState,
-  dailyDueMs,
-  lastUsedNumber,
-  seenState,
-  type LoadedTrigger,
-} from './progress.js';
+import { approvedState, dailyDueMs, lastUsedNumber, seenState } from './progress.js';
+import type { LoadedTrigger } from '../client/triggerFile.js';
 
 export interface DueRun {
   readonly is: 'due';

@@ -17,7 +17,7 @@ import {
   type DialOptions,
   type HostPort,
 } from './tcp.js';
-import { startTlsClient } from './tls.js';
+import { dialTls } from './tls.js';
 import { startAnswerTimer } from './answerTimer.js';
 
 /** If a direct connection takes longer than this, we also try the proxy. */
@@ -133,8 +133,8 @@ export async function connectToProxy(proxy: URL, dialOptions: DialOptions = {}):
   const isTls = proxy.protocol === 'https:';
   const host = proxy.hostname.replace(/^\[|\]$/g, '');
   const port = proxy.port === '' ? (isTls ? 443 : 80) : Number(proxy.port);
-  const socket = await connectTcp({ host, port }, dialOptions);
-  return isTls ? startTlsClient(socket, host, connectMs) : socket;
+  const dial = () => connectTcp({ host, port }, dialOptions);
+  return isTls ? dialTls(dial, host, connectMs) : dial();
 }
 
 /** Sends CONNECT to the proxy and returns the tunnel. Rejects with plain errors, not `WnError`. */

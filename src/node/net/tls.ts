@@ -2,7 +2,14 @@
 import { hash, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
-import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import {
+  connect,
+  createSecureContext,
+  getCACertificates,
+  setDefaultCACertificates,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls';
 import { tryOr, WnError } from '../../core/errors.js';
 import { SSH_HANDSHAKE_TIMEOUT_MS } from '../../core/limits.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -36,7 +43,7 @@ export function readCertificateFiles(
 export interface TlsClientOptions {
   /** False accepts any certificate. */
   readonly isVerified?: boolean;
-  /** The certificates to trust, in PEM; absent: those that Node.js trusts. */
+  /** The certificates to trust, in PEM; absent: `trustedCertificates`. */
   readonly authorities?: readonly (string | Buffer)[] | undefined;
   /** The client's own certificate and key, in PEM. */
   readonly identity?: { readonly cert: Buffer; readonly key: Buffer } | undefined;
@@ -47,14 +54,41 @@ export interface TlsClientOptions {
 }
 
 /**
- * Starts TLS as a client on `socket`. On any failure, including an invalid certificate, closes the
- * socket and throws `unreachable`.
+ * Dials, and starts TLS as a client. On any failure, including an invalid certificate, closes the socket
+ * and throws `unreachable`. Loading the system's certificates takes over 100 ms, so that happens only
+ * once Node.js has met an issuer that it doesn't know. Then this dials again.
  */
-export async function startTlsClient(
-  socket: Socket,
+export async function dialTls(
+  dial: () => Promise<Socket>,
   host: string,
   answerMs = SSH_HANDSHAKE_TIMEOUT_MS,
   options: TlsClientOptions = {},
+): Promise<TLSSocket> {
+  const socket = await dial();
+  const mayTrustMore = !trustsSystem && options.authorities === undefined;
+  try {
+    return await startTlsClient(socket, host, answerMs, options);
+  } catch (error) {
+    const { code = '' } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
+    if (!mayTrustMore || !UNKNOWN_ISSUER.test(code)) throw error;
+  }
+  if (!trustsSystem) setDefaultCACertificates(trustedCertificates());
+  trustsSystem = true;
+  return startTlsClient(await dial(), host, answerMs, options);
+}
+
+let trustsSystem = false;
+
+/** Those of Node.js, of `NODE_EXTRA_CA_CERTS`, and of the system. */
+export function trustedCertificates(): string[] {
+  return [...getCACertificates('default'), ...getCACertificates('system')];
+}
+
+async function startTlsClient(
+  socket: Socket,
+  host: string,
+  answerMs: number,
+  options: TlsClientOptions,
 ): Promise<TLSSocket> {
   const { isVerified = true, pins = [], authorityHint } = options;
   const secured = connect({
@@ -139,7 +173,7 @@ const FAULTS: readonly (readonly [codes: RegExp, why: string, remedy: string])[]
   [
     UNKNOWN_ISSUER,
     'this machine doesn’t trust the issuer of its certificate',
-    'for an authority of your own: NODE_EXTRA_CA_CERTS=FILE, with its certificate (PEM)',
+    'for an authority of your own, add its certificate (PEM) to the system’s, or set NODE_EXTRA_CA_CERTS=FILE',
   ],
   [
     /^KEY_NOT_PINNED/,

@@ -26,7 +26,7 @@ import {
   type ProxySetting,
 } from './proxy.js';
 import type { HostPort } from './tcp.js';
-import { startTlsClient, type TlsClientOptions } from './tls.js';
+import { dialTls, type TlsClientOptions } from './tls.js';
 import { RequestPause } from './requestPause.js';
 
 /** Time without a byte after which a request is given up. */
@@ -84,8 +84,8 @@ export class WebClient {
         const proxy = this.forwarders.get(`${place.host}:${place.port}`);
         return proxy === undefined ? dial(place, false) : connectToProxy(proxy);
       }),
-      'https:': keepAlive(HttpsAgent, async (place) =>
-        startTlsClient(await dial(place, true), place.host, undefined, route.tls),
+      'https:': keepAlive(HttpsAgent, (place) =>
+        dialTls(() => dial(place, true), place.host, undefined, route.tls),
       ),
     };
   }

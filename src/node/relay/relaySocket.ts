@@ -9,7 +9,7 @@ import { RELAY_ANSWER_MS, RELAY_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import type { RelayConnection } from '../../sync/relay/client.js';
 import { dialViaProxyIfSet } from '../net/proxy.js';
 import type { DialOptions, HostPort } from '../net/tcp.js';
-import { tlsExporterSecret, startTlsClient } from '../net/tls.js';
+import { tlsExporterSecret, dialTls } from '../net/tls.js';
 
 /** The address of a relay, and the protocols to use. */
 export interface RelayLocation extends HostPort {
@@ -90,9 +90,9 @@ export async function dialRelay(
   dialOptions: DialOptions = {},
 ): Promise<RelaySocket> {
   const { tls, host, webSocket } = place;
-  const socket = await dialViaProxyIfSet(place, tls, dialOptions);
-  const secured = tls ? await startTlsClient(socket, host, dialOptions.connectMs) : null;
-  const below = secured ?? socket;
+  const dial = () => dialViaProxyIfSet(place, tls, dialOptions);
+  const secured = tls ? await dialTls(dial, host, dialOptions.connectMs) : null;
+  const below = secured ?? (await dial());
   const line = webSocket
     ? await (await import('./webSocket.js')).upgradeToWebSocket(below, place, dialOptions.connectMs)
     : below;

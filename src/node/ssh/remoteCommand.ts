@@ -7,7 +7,7 @@ import { WnError } from '../../core/errors.js';
 import { shellQuote, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { shell, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { launched, NEEDS_NODE_TEXT, NOT_INSTALLED_TEXT } from './hostLauncher.js';
+import { launched, NEEDS_NODE_TEXT, NOT_INSTALLED_TEXT, BROKEN_NODE_TEXT } from './hostLauncher.js';
 
 /** Length of a remote program's standard error that is kept. */
 const REMOTE_STDERR_BYTES_MAX = 8 * 1024;
@@ -126,15 +126,18 @@ export function noWnAnswerError(
   }
   // The launcher and `bin/wn.js` both begin with these words.
   const found = stderr.split(`${NEEDS_NODE_TEXT}, but `)[1]?.split(/[;\n]/)[0];
+  const elsewhere =
+    'if wn is elsewhere there, name it when you join, clone or add the remote: --serve-command /path/to/wn';
   if (found !== undefined) {
+    const install =
+      'install the current LTS release there, for example with nvm, then repeat this command';
+    const repair = `repair that Node.js; if its disk is mounted noexec, install Node.js and wn on another disk; ${elsewhere}`;
     return new WnError('unreachable', `on ${host}, ${NEEDS_NODE_TEXT}, but ${found}`, {
       safe: 'nothing was exchanged',
-      hint: 'install the current LTS release there, for example with nvm, then repeat this command',
+      hint: found.includes(BROKEN_NODE_TEXT) ? repair : install,
       details: { ...details, reason: NODE_MISSING_REASON },
     });
   }
-  const elsewhere =
-    'if wn is elsewhere there, name it when you join, clone or add the remote: --serve-command /path/to/wn';
   const git = 'for a Git repository, write git+ssh://HOST/PATH';
   const upload = say`upload it from a copy of the workspace: ${uploadCommand(url)}`;
   if (stderr.includes(NOT_INSTALLED_TEXT)) {

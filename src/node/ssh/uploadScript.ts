@@ -38,7 +38,8 @@ try {
   answer = { ok: true, result: { path: join(folder, 'wn') } };
 } catch (error) {
   for (const file of written) fs.rmSync(file, { force: true });
-  const hint = 'nothing was changed; fix this there, then repeat the command';
+  const hint = 'nothing was changed; fix this there, then repeat the command' + (['EROFS', 'EACCES'].includes(error.code)
+    ? '; or install wn outside the home folder there, and name it: --serve-command /path/to/wn' : '');
   answer = { ok: false, error: { code: 'failed', message: 'the installation failed: ' + error.message, hint } };
 }
 console.log(JSON.stringify(answer));

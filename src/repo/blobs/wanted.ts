@@ -75,6 +75,7 @@ interface NodeState {
 /** The part of `OmittedFolders` that the tracker needs. */
 interface OmittedNodes {
   readonly hasAllContents: boolean;
+  readonly chosen: readonly string[];
   hasNode(node: NodeId): boolean;
   switchedNodes(tables: Tables, candidates: Iterable<NodeId>): Iterable<NodeId>;
 }
@@ -265,7 +266,8 @@ export class MissingChunkTracker {
       for (const [at] of tables.prefix(key.table(table))) {
         const node = at.slice(2);
         yield node;
-        if (tables.has(key.omitted(node))) yield* omitted.switchedNodes(tables, [node]);
+        if (omitted.chosen.length > 0 || tables.has(key.omitted(node)))
+          yield* omitted.switchedNodes(tables, [node]);
       }
     }
   }
@@ -357,7 +359,7 @@ export function* missingChunkHashes(blobs: Blobs, contents: Iterable<BlobRef>): 
   for (const hash of chunkHashesOfBlobs(blobs, contents)) if (!blobs.holds(hash)) yield hash;
 }
 
-export function chunksOrListOf({ chunks }: BlobRef): readonly ChunkOrList[] {
+export function chunksOrListOf({ chunks }: Pick<BlobRef, 'chunks'>): readonly ChunkOrList[] {
   if ('list' in chunks) return [{ hash: chunks.list, isList: true }];
   return chunks.map((hash) => ({ hash, isList: false }));
 }

@@ -3,6 +3,7 @@ export {
   checkRepositoryFormat,
   isKnownFormatLine,
   joinCredentialsToJson,
+  markChosenFolders,
   markFollowing,
   parseConfig,
   parseJoinCredentials,

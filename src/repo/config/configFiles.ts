@@ -22,10 +22,21 @@ import { parseJson } from '../../core/encoding/json.js';
 import { decodeStrictly } from '../../core/text/encodings.js';
 
 export const REPOSITORY_FORMAT_LINE = 'wn repository 1\n';
-/** The second line of the file `format` in a copy that has stored a chunk in a form. */
-const FORMS_LINE = 'packs chunks\n';
-/** The last line of that file in a copy with `receive.tag`. */
-const FOLLOWS_LINE = 'follows a tag\n';
+
+/** The lines that may follow in the file `format`, in their order. A program refuses those that it doesn't know. */
+const FORMAT_MARKS = {
+  /** The copy has stored a chunk in a form. */
+  forms: 'packs chunks\n',
+  /** The copy has `receive.tag`. */
+  follows: 'follows a tag\n',
+  /** The copy has `receive.only`. */
+  chosen: 'has chosen folders\n',
+} as const;
+const FORMAT_PATTERN = new RegExp(
+  `^wn repository (\\d{1,9})\n${Object.values(FORMAT_MARKS)
+    .map((line) => `(?:${line})?`)
+    .join('')}$`,
+);
 
 export interface Remote {
   readonly name: string;
@@ -70,6 +81,8 @@ export interface Config {
     /** For a missing folder with accents. Earlier versions took only the exact name. */
     readonly byKey?: true;
   }[];
+  /** The paths of `receive.only` when the files were last updated. */
+  readonly chosenFolders?: readonly string[];
   /**
    * The addresses of the group's anchors when `remotes` was last adjusted to them, and of the user's
    * own remotes that have decided as storages since.
@@ -99,32 +112,52 @@ export function repositoryFormat(storage: Storage): number | null {
 }
 
 function formatText(storage: Storage): string {
-  return Buffer.from(storage.readSync('format', 0, 64) ?? []).toString('utf8');
+  return Buffer.from(storage.readSync('format', 0, 128) ?? []).toString('utf8');
 }
 
 /**
  * Locks earlier programs out of a copy that follows a tag, or lets them in again. They would write
  * the newest files there, which nobody has reviewed.
  */
-export async function markFollowing(storage: Storage, follows: boolean): Promise<void> {
-  const text = formatText(storage);
-  const version = versionInLine(text);
-  if (version === null || text.endsWith(FOLLOWS_LINE) === follows) return;
-  await storage.replace(
-    'format',
-    utf8(follows ? text + FOLLOWS_LINE : text.replace(FOLLOWS_LINE, '')),
-  );
+export function markFollowing(storage: Storage, follows: boolean): Promise<void> {
+  return setFormatMark(storage, FORMAT_MARKS.follows, follows);
+}
+
+/**
+ * Locks earlier programs out of a copy with `receive.only`, or lets them in again. They would write the
+ * changed files of other folders, and leave the unchanged ones missing for good.
+ */
+export function markChosenFolders(storage: Storage, config: Config): Promise<void> {
+  return setFormatMark(storage, FORMAT_MARKS.chosen, hasChosenFolders(config));
+}
+
+function hasChosenFolders({ settings, chosenFolders }: Config): boolean {
+  return Boolean(settings['receive.only'] || chosenFolders);
 }
 
 export function hasFormsMark(storage: Storage): boolean {
-  return formatText(storage).includes(FORMS_LINE);
+  return formatText(storage).includes(FORMAT_MARKS.forms);
 }
 
 /** Locks out 0.9.0, which can't read forms. Needs the writer lock, unless the mark is there. */
-export async function markForms(storage: Storage): Promise<void> {
+export function markForms(storage: Storage): Promise<void> {
+  return setFormatMark(storage, FORMAT_MARKS.forms, true);
+}
+
+async function setFormatMark(storage: Storage, mark: string, isSet: boolean): Promise<void> {
   const text = formatText(storage);
-  if (versionInLine(text) === null || text.includes(FORMS_LINE)) return;
-  await storage.replace('format', utf8(text.replace('\n', `\n${FORMS_LINE}`)));
+  const version = versionInLine(text);
+  if (version === null || text.includes(mark) === isSet) return;
+  await writeFormat(storage, version, (line) => (line === mark ? isSet : text.includes(line)));
+}
+
+function writeFormat(
+  storage: Storage,
+  version: number,
+  hasMark: (line: string) => boolean,
+): Promise<void> {
+  const marks = Object.values(FORMAT_MARKS).filter(hasMark);
+  return storage.replace('format', utf8(`wn repository ${version}\n${marks.join('')}`));
 }
 
 /** A later version may add lines, but keeps the first. */
@@ -144,9 +177,7 @@ export function isKnownFormatLine(line: string): boolean {
 }
 
 function versionInLine(line: string): number | null {
-  const version = /^wn repository (\d{1,9})\n(?:packs chunks\n)?(?:follows a tag\n)?$/.exec(
-    line,
-  )?.[1];
+  const version = FORMAT_PATTERN.exec(line)?.[1];
   return version === undefined ? null : Number(version);
 }
 
@@ -157,8 +188,7 @@ function versionInLine(line: string): number | null {
 export async function raiseRepositoryFormat(storage: Storage, version: number): Promise<void> {
   if ((repositoryFormat(storage) ?? 0) >= version) return;
   const text = formatText(storage);
-  const rest = [FORMS_LINE, FOLLOWS_LINE].filter((line) => text.includes(line)).join('');
-  await storage.replace('format', utf8(`wn repository ${version}\n${rest}`));
+  await writeFormat(storage, version, (line) => text.includes(line));
 }
 
 /** Throws `no_repository` or `unknown_format`. */
@@ -223,7 +253,8 @@ export function parseConfig(value: object): Config | null {
   if (whyInvalidConfig(value) !== null) return null;
   const { workspace, name, device, remotes, settings, commandsMark, oldVersionsUpToMs } =
     value as Config;
-  const { knownAnchors, formerAnchors, omittedFolders, commandsDeviceMark } = value as Config;
+  const { knownAnchors, formerAnchors, omittedFolders, chosenFolders, commandsDeviceMark } =
+    value as Config;
   return {
     ...{ workspace, name, device, remotes: remotes ?? [], settings: settings ?? {} },
     ...((value as Config).takesLargeFiles === true && { takesLargeFiles: true }),
@@ -232,6 +263,7 @@ export function parseConfig(value: object): Config | null {
     ...(typeof oldVersionsUpToMs === 'number' && { oldVersionsUpToMs }),
     ...((value as Config).keepsOldVersions === true && { keepsOldVersions: true }),
     ...(Array.isArray(omittedFolders) && { omittedFolders }),
+    ...(Array.isArray(chosenFolders) && { chosenFolders: chosenFolders.map(String) }),
     ...(Array.isArray(knownAnchors) && { knownAnchors: knownAnchors.map(String) }),
     ...(Array.isArray(formerAnchors) && { formerAnchors: formerAnchors.map(String) }),
   };
@@ -260,7 +292,9 @@ function isRemote(value: unknown): boolean {
 }
 
 export async function writeConfig(storage: Storage, config: Config): Promise<void> {
+  if (hasChosenFolders(config)) await markChosenFolders(storage, config);
   await writeConfigBytes(storage, utf8(`${JSON.stringify(config, null, 2)}\n`));
+  await markChosenFolders(storage, config);
 }
 
 export async function writeConfigBytes(storage: Storage, bytes: Uint8Array): Promise<void> {

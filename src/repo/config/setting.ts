@@ -220,6 +220,11 @@ export const SETTINGS = {
     'When another device pushes here, update files that have no uncommitted edits.',
     boolean,
   ),
+  'receive.only': spec(
+    '',
+    'The only folders that this copy writes, besides the files in the folders above them.',
+    folders,
+  ),
   'receive.tag': spec(
     '',
     'Show the files that this tag names, not the newest, and commit no files.',

@@ -1,4 +1,5 @@
-/** Brings the index in line with `receive.without`, after the setting has changed or folders have moved. */
+/** Brings the index in line with the omitted folders, after a setting has changed or folders have moved. */
+import { nonEmpty } from '../../core/collections.js';
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { folderListText } from '../config/folderList.js';
@@ -16,27 +17,32 @@ export async function applyOmissions(replica: Replica): Promise<void> {
   const { config, tables, view } = replica;
   if (!omitsFolders(config)) return;
   const omitted = new OmittedFolders(replica);
-  const folders = omitted.paths.map((path) => {
+  const folders = omitted.named.map((path) => {
     const entry = view.entry(path);
     const node = entry?.type === 'folder' ? entry.node : null;
     const byKey = node === null && mayHaveOtherSpelling(path) && !isNamedAsWritten(config, path);
     return { path, node, ...(byKey && { byKey }) };
   });
-  if (JSON.stringify(folders) === JSON.stringify(config.omittedFolders))
+  const applied = nonEmpty({ omittedFolders: folders, chosenFolders: omitted.chosen });
+  const { omittedFolders, chosenFolders } = config;
+  if (
+    !omitted.isEmpty &&
+    JSON.stringify(applied) === JSON.stringify({ omittedFolders, chosenFolders })
+  )
     return markSwitched(replica, omitted, replica.dirtyNodes());
 
   const newestMs = await recomputeWantedChunks(replica);
   await markSwitched(replica, omitted, [
     ...folders.flatMap(({ node }) => node ?? []),
     ...tables.suffixes(key.table('omitted')),
+    ...(omitted.chosen.length > 0 ? view.children('')!.flatMap(({ united }) => united) : []),
   ]);
-  await replica.configure(({ omittedFolders: _, ...rest }) => {
+  await replica.configure(({ omittedFolders: _omitted, chosenFolders: _chosen, ...rest }) => {
     const { [WITHOUT]: _before, ...settings } = rest.settings;
     // The versions that this copy has skipped stay at the remotes, like those from before a clone.
     const oldVersionsUpToMs = Math.max(rest.oldVersionsUpToMs ?? 0, newestMs);
-    if (folders.length === 0) return { ...rest, settings, oldVersionsUpToMs };
-    const named = { ...settings, [WITHOUT]: folderListText(omitted.paths) };
-    return { ...rest, settings: named, oldVersionsUpToMs, omittedFolders: folders };
+    const named = folders.length > 0 && { [WITHOUT]: folderListText(omitted.named) };
+    return { ...rest, settings: { ...settings, ...named }, oldVersionsUpToMs, ...applied };
   });
   await markSwitched(replica, omitted, replica.dirtyNodes());
 }
@@ -72,8 +78,7 @@ async function markSwitched(
 /** Ends downloads that began before the setting, as on a full disk. Returns the newest blob's time. */
 export async function recomputeWantedChunks(replica: Replica): Promise<number> {
   const { tables, wanted } = replica;
-  const isWholeAgain =
-    omitsFolders(replica.config) && new OmittedFolders(replica).paths.length === 0;
+  const isWholeAgain = omitsFolders(replica.config) && new OmittedFolders(replica).isEmpty;
   tables.removeAll(key.table('blob'));
   let newestMs = 0;
   for await (const write of allBlobWrites(replica)) {

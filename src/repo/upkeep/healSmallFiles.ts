@@ -5,6 +5,7 @@ import { FORM_PACKS_FOLDER } from '../blobs/packs.js';
 import {
   isFormatDamaged,
   isFormatLost,
+  markChosenFolders,
   markFollowing,
   markForms,
   REPOSITORY_FORMAT_LINE,
@@ -61,6 +62,7 @@ export async function restoreDamagedFormat(storage: Storage): Promise<boolean> {
   await storage.replace('format', utf8(REPOSITORY_FORMAT_LINE));
   if ((await storage.list(FORM_PACKS_FOLDER)).length > 0) await markForms(storage);
   await markFollowing(storage, config.settings['receive.tag'] !== undefined);
+  await markChosenFolders(storage, config);
   return true;
 }
 

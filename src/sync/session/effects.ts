@@ -145,6 +145,8 @@ export interface SyncOutcome extends SentCommits {
   readonly rejectedByPeer: readonly RejectedRun[];
   /** Set if the peer is a storage or an anchor. */
   readonly keepsAllVersions?: true;
+  /** Set if the peer may have taken commits without their contents. */
+  readonly peerOmitsFolders?: true;
   /** Chunks that the peer wants, and that this side doesn't hold either. At most some thousand. */
   readonly peerLacksChunks?: readonly string[];
   /** Set if the peer still waits for chunks from another session, and this side holds some of them. */

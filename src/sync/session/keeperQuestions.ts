@@ -23,11 +23,23 @@ import {
   type SyncMessage,
 } from './frames.js';
 import type { IncomingStream } from './incoming.js';
+import type { SyncStoreQueries } from './store.js';
 import type { StrongLogTransfer } from './strong.js';
 
 /** Limits the answers that wait for a peer that never reads. A device fetches what it can't ask about. */
 const QUESTIONS_MAX = 256;
 const ID_CHARS = 2 * HOLDS_ID_BYTES;
+
+/** Tells a peer that sends commits whether this side keeps all their contents, or leaves some out. */
+export function aboutContents({
+  keepsAllVersions,
+  omitsFolders,
+}: SyncStoreQueriesQueries): readonly SyncEffect[] {
+  if (omitsFolders === true) return [sendMessage({ type: 'omits' })];
+  return keepsAllVersions === true
+    ? [sendMessage({ type: 'takesIds' }), sendMessage({ type: 'keeps' })]
+    : [];
+}
 
 /** Puts chunks into HOLDS messages, and matches each HELD with its question. */
 export class HoldingsQuery<Chunk extends ChunkOrList = ChunkOrList> {

@@ -16,11 +16,12 @@ import type { StrongLogTransfer } from './strong.js';
 import type { RoomNotices } from './roomNotices.js';
 import type { WaitNotices } from './waitNotices.js';
 
-/** What the peer has said in DONE, REFUSED, KEEPS, AWAITED and ABOUT. */
+/** What the peer has said in DONE, REFUSED, KEEPS, OMITS, AWAITED and ABOUT. */
 export class PeerStatements {
   receipt: DoneMessage | null = null;
   rejected: readonly RejectedRun[] = [];
   keepsAll = false;
+  omitsFolders = false;
   awaitsChunks = false;
   program: string | null = null;
 }
@@ -71,6 +72,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     forksProven: incoming.forksProven,
     rejectedByPeer: said.rejected,
     ...(said.keepsAll && { keepsAllVersions: true }),
+    ...(said.omitsFolders && { peerOmitsFolders: true }),
     ...(absent.length > 0 && { peerLacksChunks: absent }),
     ...(said.awaitsChunks && { peerAwaitsChunks: true }),
     ...(said.program !== null && { peerProgram: said.program }),

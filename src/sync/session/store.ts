@@ -82,6 +82,7 @@ export interface SyncStoreQueries {
   readonly device: DeviceId;
   /** True for an anchor, on which other copies may rely for old versions of large files. */
   readonly keepsAllVersions?: boolean;
+  readonly omitsFolders?: boolean;
   /** Missing if the store skips no old versions, and vouches for none. */
   readonly oldVersions?: OldVersionStore;
   /** True if the store takes neither commits nor entries of the strong log. */

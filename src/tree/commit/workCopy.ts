@@ -75,6 +75,7 @@ import { secretCheckOf, type SecretCheck } from '../scan/secretCheck.js';
 import type { HeldPath, UnwrittenPath } from '../paths/holds.js';
 import { forgetEditorFacts, noteSavedByEditor } from '../text/editorFacts.js';
 import { notesOfClosedEditors } from './staleSavePolicy.js';
+import { makefileTest } from '../write/lastChange.js';
 
 export type { CommitOptions, CommitOutcome, ScanGuard, StrongCommitInfo } from './commitTypes.js';
 
@@ -254,6 +255,7 @@ export class WorkCopy {
     return {
       ...places,
       mixingTest: () => mixingTest(places),
+      isBelowMakefile: state.entries.size === 0 ? undefined : makefileTest(dir),
       commitsEachSave: this.commitsEachSave,
       onOutsideLinks: this.options.onOutsideLinks,
       beforeChange: arrivalListener(this.hooks, beforeOwn),

@@ -22,6 +22,7 @@ import { dropHint, replicaShowing, type FollowedTag } from './followedTag.js';
 import { ReleasedFiles } from './releasedFiles.js';
 import { lastWrite, noteWrite, type WriteResult } from './writtenMove.js';
 import { unwrittenPath, type UnwrittenPath } from '../paths/holds.js';
+import { MissingFolderError } from '../../repo/omittedFolders.js';
 
 const PUT_ASIDE_HINT = say`to have wn put such changes aside: ${wn('config', ['receive.localEdits', 'aside'])}`;
 
@@ -41,6 +42,11 @@ export async function writeTagged(
     return stayBehind(present.replica, [unwrittenPath('tag_missing', '.', why)]);
   }
   const replica = replicaShowing(present.replica, opened.state);
+  const missing = MissingFolderError.of(replica);
+  if (missing !== null) {
+    await noteWrite(storage, key, 'blocked');
+    return stayBehind(replica, [unwrittenPath('missing_folder', '.', messageAndHint(missing))]);
+  }
   const input = { ...present, replica, isExact: true };
   for (const node of replica.dirtyNodes()) replica.markOutdated(node);
   followed.noteCheck();

@@ -55,9 +55,9 @@ import { findDrafts, refuseLoss } from './restoreDrafts.js';
 import { isRestoredPrivately, restoreFolders, withRestoredPrivacy } from './restorePrivacy.js';
 import { prepareBackup, writeSavedFile, type Drafts, type SavedVersion } from './savedVersions.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
-import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 import { endRace } from '../commit/endRace.js';
 import { heldPath, type HeldPath } from '../paths/holds.js';
+import { refuseOmittedChanges, withoutOmittedEntries } from './restoreOmitted.js';
 
 /** Makes the commit of restored files: this device, or the consensus group on request. */
 type Committer = Pick<WorkCopy, 'commit'>;
@@ -89,6 +89,7 @@ export async function restoreAt(
   const { replica, dir } = work;
   work.followed.refuseOtherVersions();
   const before = await stateAtMoment(replica, moment);
+  refuseOmittedChanges(replica, before, paths, exact);
   const entries = await replica.progress.interruptible(() =>
     paths.flatMap((path) => entriesToRestore(replica, before, path)),
   );
@@ -261,6 +262,7 @@ export async function writeUncommitted(
 ): Promise<readonly HeldPath[]> {
   const { replica, dir } = work;
   const past = await stateAtMoment(replica, moment);
+  if (only === undefined) refuseOmittedChanges(replica, past, [path], exact);
   const wanted = entriesToRestore(replica, past, path).filter(
     (entry) => only?.has(entry.path) !== false && !isOldSideFile(work, entry),
   );
@@ -408,16 +410,8 @@ function isOldSideFile(work: WorkCopy, { type, path }: ViewEntry): boolean {
   return type === 'file' && isCommittedSideFile(work, path);
 }
 
-/** A restore goes through the files on disk, so it skips omitted folders. */
 function entriesToRestore(replica: Replica, past: FoldedState, path: string): readonly ViewEntry[] {
-  const omitted = new OmittedFolders(replica);
-  const all = entriesAt(past, path);
-  const folder = all[0]?.path === path ? omitted.folderOf(all[0]) : null;
-  if (folder === null) return all.filter((entry) => !omitted.has(entry));
-  throw new WnError('not_found', `this copy leaves out ${folder}`, {
-    safe: 'nothing was changed',
-    hint: say`restore it in another copy, or first run: ${wn('config', [WITHOUT], { unset: true })}`,
-  });
+  return withoutOmittedEntries(replica, entriesAt(past, path), path);
 }
 
 function entriesAt(state: FoldedState, path: string): readonly ViewEntry[] {

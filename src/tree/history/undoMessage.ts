@@ -13,13 +13,13 @@ import type { Replica } from '../../repo/replica.js';
 import { isAutosave, type CommitRange } from './autosaveRuns.js';
 import { ADOPTION_PREFIX, withoutUndoPrefixes } from './quotedMessages.js';
 
-const NAME_CHARS = 10;
+export const SHORT_ID_CHARS = 10;
 const MESSAGE = /^undo ([0-9a-hjkmnp-tv-z]{10})(?:: |$)/;
 const RUN_MESSAGE = /^undo \w{10}: \d+ autosaves from (\w{10})$/;
 const RANGE_LINE = /^([0-9a-hjkmnp-tv-z]{10})\.\.([0-9a-hjkmnp-tv-z]{10})$/gm;
 
 export function shortCommitId(id: CommitId): string {
-  return showId(id).slice(0, NAME_CHARS);
+  return showId(id).slice(0, SHORT_ID_CHARS);
 }
 
 function nameOf({ history }: Replica, ref: CommitRef): string {

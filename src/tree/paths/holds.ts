@@ -162,8 +162,9 @@ const UNWRITTEN_ROWS = {
   conflict: { isPolled: false },
   waits_for_merge: { isPolled: false },
   waits_for_purge: { isPolled: false },
-  /** The next three keep all files of a followed tag as they are. */
+  /** The next four keep all files of a followed tag as they are. */
   tag_missing: { isPolled: false },
+  missing_folder: { isPolled: false },
   missing_content: { isPolled: false },
   edited: { isPolled: false },
 } as const satisfies Record<string, UnwrittenRules>;

@@ -7,7 +7,7 @@
  * - Free: nobody has claimed it, and this device may change it. A device with the `strong` right
  *   anywhere needs that right here, too. `wn list ready` shows only free tasks.
  */
-import { hlcMs, stampTime } from '../../core/model/hlc.js';
+import { hlcMs, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { lacksField } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -18,6 +18,8 @@ import { defaultTaskRules, isAmong, STATUS } from '../fields/taskRules.js';
 import { valueForMessage } from '../fields/yamlText.js';
 import { fieldOfFile, readFields } from '../text/readFields.js';
 import { TaskReferences, type Reference, type Task } from './references.js';
+import { commitOfStamp } from '../../repo/history/api.js';
+import { lastEntryOf } from '../../repo/past/api.js';
 
 /** A cycle can have thousands of tasks. */
 const CYCLE_SHOWN = 5;
@@ -69,14 +71,28 @@ export class TaskReadiness {
     return isAmong(this.field(task, STATUS), this.schema.taskRulesOf(task.path).done);
   }
 
-  /** True if a claim ran out while the task was in progress, and nobody has set a status since. */
+  /** True if a claim ran out or was released while the task was in progress, and nobody has set a status since. */
   isAbandoned(task: Task): boolean {
     if (!isAmong(this.field(task, STATUS), this.schema.taskRulesOf(task.path).doing)) return false;
     const { view } = this.replica;
-    const { lapsed = null, claim = null } = view.record(task.node).strong ?? {};
-    if (lapsed === null || claim !== null) return false;
+    const { strong } = view.record(task.node);
+    if (strong === null || strong.claim !== null) return false;
     const at = view.fields(task.node).get(STATUS)?.at;
-    return at === undefined || hlcMs(stampTime(at)) <= lapsed.ms;
+    const { lapsed } = strong;
+    if (lapsed?.isLast === true) return at === undefined || hlcMs(stampTime(at)) <= lapsed.ms;
+    return this.wasReleasedAfter(task.node, at);
+  }
+
+  /** A release follows the last status within moments, so the clocks can't tell their order. */
+  private wasReleasedAfter(node: NodeId, at: Stamp | undefined): boolean {
+    const { replica } = this;
+    const release = [...replica.strong.history.changesOf(node)].findLast(({ effects }) =>
+      effects.some((each) => each.effect === 'ended' && each.node === node),
+    );
+    if (release === undefined || at === undefined) return release !== undefined;
+    const commit = commitOfStamp(replica.history, at);
+    if (commit === null) return hlcMs(stampTime(at)) <= release.timeMs;
+    return lastEntryOf(replica, commit) < release.index;
   }
 
   isBlocked(task: Task): boolean {

@@ -9,10 +9,13 @@ import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
 import { settingOf } from '../../repo/config/api.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Schema } from '../fields/schema.js';
 import { isMedia } from '../scan/largeFiles.js';
 import { isProgramContent } from '../text/programContent.js';
 import type { RenderedNode } from '../text/renderFile.js';
+import type { WorkDir } from '../../core/ports.js';
+import { joinPath, parentPath } from '../paths/names.js';
+import { statIfReadable } from './onDisk.js';
+import type { WritePlanInput } from './plan.js';
 
 /**
  * A merged file is dated this much after the newer of its sides. The author of that side has a file
@@ -23,19 +26,35 @@ export const MERGE_DELAY_MS = 1_000;
 /** Notes programs list these among the notes. */
 const DRAWING = /\.(?:canvas|excalidraw|tldr|drawio)$/i;
 
+/** The names that GNU make looks for. */
+const MAKEFILES = ['GNUmakefile', 'makefile', 'Makefile'];
+
+/** Makes the test whether a folder, or one above it in the workspace, has a Makefile on disk. */
+export function makefileTest(dir: WorkDir): (folder: string) => boolean {
+  const known = new Map<string, boolean>();
+  const isBelow = (folder: string): boolean =>
+    known.getOrInsertComputed(
+      folder,
+      () =>
+        MAKEFILES.some((name) => statIfReadable(dir, joinPath(folder, name)) !== null) ||
+        (folder !== '' && isBelow(parentPath(folder))),
+    );
+  return isBelow;
+}
+
 /**
  * False if the file gets the time of its arrival. People sort notes, documents and photos by the time
  * of their edit. Any other file may be the input of a build, and `make` would miss a change that was
- * edited before the last build and has arrived after it.
+ * edited before the last build and has arrived after it. Below a Makefile, so may a note.
  */
 export function keepsTimeOfEdit(
-  { config }: Replica,
-  schema: Schema,
+  { replica, schema, isBelowMakefile }: WritePlanInput,
   path: string,
   shown: RenderedNode,
 ): boolean {
-  const setting = settingOf(config, 'receive.fileTime');
+  const setting = settingOf(replica.config, 'receive.fileTime');
   if (setting !== 'auto') return setting === 'edit';
+  if (isNote(path) && isBelowMakefile?.(parentPath(path)) === true) return false;
   if (isMedia(path) || DRAWING.test(path)) return true;
   if (!isNote(path)) return false;
   if (shown.type !== 'file' || shown.base === null) return true;

@@ -491,11 +491,12 @@ function fileOf(input: Pass, step: WriteStep): FileWrite {
 
 /** Never in the future, since each scan would read such a file again. Undefined means now. */
 function modifiedMsOf(
-  { replica, dir, schema, nowMs }: WritePlanInput,
+  pass: Pass,
   { entry, shown, from, mine }: WriteStep,
   isSameContent: boolean,
 ): number | undefined {
-  if (!keepsTimeOfEdit(replica, schema, entry.path, shown)) return undefined;
+  const { replica, dir, nowMs } = pass;
+  if (!keepsTimeOfEdit(pass, entry.path, shown)) return undefined;
   const committedMs = lastChangeMs(replica, entry.node);
   const own = mine === null || from === null ? null : orNull(() => dir.stat(from.path));
   if (own === null) return Math.min(committedMs, nowMs());

@@ -70,6 +70,8 @@ export interface WritePlanInput {
   readonly isStaged?: boolean;
   /** True for a path at which the caller expects nothing, so that the plan needn't look. */
   readonly isFree?: (path: string) => boolean;
+  /** Absent for a first copy, where nothing was built yet. */
+  readonly isBelowMakefile?: ((folder: string) => boolean) | undefined;
   /** Makes the test of `commit/replacement.ts`, which holds for one plan. */
   readonly mixingTest?: () => MixingTest;
   readonly nowMs: () => number;

@@ -1,13 +1,12 @@
 /** What Git's `http.*` settings and their variables say about one address (git-config(1)). */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { rootCertificates } from 'node:tls';
 import { WnError } from '../../../core/errors.js';
 import { shell } from '../../../core/hints/commandLine.js';
 import { say } from '../../../core/phrase.js';
 import { readText } from '../../disk/readFile.js';
 import { userHomeFolder } from '../../home.js';
-import type { TlsClientOptions } from '../../net/tls.js';
+import { type TlsClientOptions, trustedCertificates } from '../../net/tls.js';
 import type { WebRoute } from '../../net/webClient.js';
 import { isTrue, type GitConfig, type GitSetting } from './gitConfig.js';
 
@@ -118,7 +117,7 @@ export class GitHttpSettings {
     const extraFile = this.config.place.env['NODE_EXTRA_CA_CERTS'];
     const extra = extraFile ? readText(extraFile) : null;
     return [
-      ...(bundle.length > 0 ? bundle : rootCertificates),
+      ...(bundle.length > 0 ? bundle : trustedCertificates()),
       ...folder,
       ...(extra ? [extra] : []),
     ];

@@ -11,17 +11,17 @@ import { deviceIdAndName } from '../../app/results/authorship.js';
 import { claimAndOwnedFields, type ClaimAndOwnedFields } from '../../app/results/worknode.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
-import { recordedSteps, type JobStepResult } from './replay.js';
-import { lostWorkers, type LostWorker } from './lostWorkers.js';
-import { storedOutputPath } from './logs.js';
-import { WaitExplainer, workerCommandFor } from './explainWaits.js';
-import { findJobOrThrow, type JobRef } from './findByName.js';
-import { readJobField, submitterOf } from './load.js';
-import { jobStatusByName, type JobStatus } from './control.js';
+import { recordedSteps, type JobStepResult } from '../client/replay.js';
+import { lostWorkers, type LostWorker } from '../client/lostWorkers.js';
+import { storedOutputPath } from '../client/logs.js';
+import { WaitExplainer, workerCommandFor } from '../client/explainWaits.js';
+import { findJobOrThrow, type JobRef } from '../client/findByName.js';
+import { readJobField, submitterOf } from '../client/load.js';
+import { jobStatusByName, type JobStatus } from '../client/control.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { isTrigger } from '../triggers/progress.js';
 import { triggerStatus } from '../triggers/status.js';
+import { isTrigger } from '../client/triggerFile.js';
 
 export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> {
   readonly after: readonly string[];

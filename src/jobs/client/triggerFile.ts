@@ -1,4 +1,4 @@
-/** What the request that creates a trigger writes besides the trigger's file. */
+/** Tells a trigger's file from a job's, and has what the request that creates a trigger writes besides it. */
 import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -8,10 +8,15 @@ import { register } from '../../crdt/register.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
-import { LAST_RUN_FIELD, TRIGGER_LIST, triggersIn } from '../../tree/history/triggerRuns.js';
-import { findJob } from '../client/load.js';
-import { isFinished } from '../model/job.js';
-import { highestRunNumber, isTrigger } from './progress.js';
+import {
+  findRun,
+  LAST_RUN_FIELD,
+  TRIGGER_LIST,
+  triggersIn,
+} from '../../tree/history/triggerRuns.js';
+import { findJob, type LoadedJob } from './load.js';
+import { isFinished, JOBS_FOLDER, type Job, type TriggerSpec } from '../model/job.js';
+import { isCount } from './parseSpec.js';
 
 /** To change a trigger, its user cancels it and submits it again. Throws `exists` if it isn't cancelled. */
 export function deleteCancelledTrigger(
@@ -46,4 +51,24 @@ export function registerTrigger(
   draft.reserveName(folder, TRIGGER_LIST.name);
   const list = namePlaceholderId(folder, TRIGGER_LIST.name);
   draft.put({ node: list, path: TRIGGER_LIST.path, type, value: [...others, node] });
+}
+
+export interface LoadedTrigger extends LoadedJob {
+  readonly job: Job & { readonly trigger: TriggerSpec };
+}
+
+export function isTrigger(found: LoadedJob | null): found is LoadedTrigger {
+  return found?.job.trigger != null;
+}
+
+/** Reads the names of all jobs. */
+export function highestRunNumber(replica: Replica, trigger: string): number {
+  const { view, index } = replica;
+  return (view.entry(JOBS_FOLDER)?.united ?? [])
+    .flatMap((folder) => index.namesEverIn(folder))
+    .map((name) =>
+      Number(name.startsWith(`${trigger}-`) && name.slice(trigger.length + 1, -'.md'.length)),
+    )
+    .filter((number) => isCount(number) && findRun(replica, trigger, number) !== null)
+    .reduce((a, b) => Math.max(a, b), 0);
 }
