@@ -51,6 +51,55 @@ describe('a workspace in a Git checkout', () => {
   });
   afterEach(() => dispose());
 
+  describe('with tasks that Git doesn’t track yet', () => {
+    const TASKS = ['state/one.md', 'state/two.md'];
+    const heldAt = async () =>
+      (await ci.partly('-C', 'state', 'commit')).refused.map(({ path, reason }) => `${reason} ${path}`);
+    beforeEach(async () => {
+      await joinIn('state');
+      track('state');
+      for (const path of TASKS) ci.write(path, `---\nstatus: todo\n---\n${path}\n`);
+      await sync();
+    });
+
+    for (const next of ['nothing', 'a new file', 'wn new', 'a pull']) {
+      it(`commits no delete after a plain git clean and ${next}`, async () => {
+        git('clean', '-f');
+        const task = '---\nstatus: todo\n---\nAnother task, with other words.\n';
+        if (next === 'a new file') ci.write('state/three.md', task);
+        if (next === 'wn new') await ci.ok('-C', 'state', 'new', 'three.md', '--set', 'status=todo');
+        if (next === 'a pull') {
+          desk.write('three.md', task);
+          await desk.ok('commit');
+          await ci.ok('-C', 'state', 'pull');
+        }
+        for (let run = 0; run < 2; run++)
+          assert.deepEqual(await heldAt(), ['changed_by_git one.md', 'changed_by_git two.md']);
+        await ci.ok('-C', 'state', 'restore', 'one.md', '--at', '@');
+        assert.deepEqual(await heldAt(), ['changed_by_git two.md']);
+        await ci.ok('-C', 'state', 'commit', 'two.md', '--force');
+        await sync();
+        assert.deepEqual([desk.has('one.md'), desk.has('two.md')], [true, false]);
+      });
+    }
+
+    it('commits the delete of one of them', async () => {
+      ci.remove('state/one.md');
+      await sync();
+      assert(!desk.has('one.md'));
+      await ci.ok('-C', 'state', 'rm', 'two.md');
+      await sync();
+      assert(!desk.has('two.md'));
+    });
+
+    it('commits the delete of all of them if Git ignores them', async () => {
+      ci.write('.git/info/exclude', 'one.md\ntwo.md\n');
+      for (const path of TASKS) ci.remove(path);
+      await sync();
+      assert(!desk.has('one.md') && !desk.has('two.md'));
+    });
+  });
+
   const PLACES = {
     'a subfolder': { folder: 'state', tracked: [] },
     'a subfolder with a file that Git tracks': { folder: 'state', tracked: ['state/plan.md'] },

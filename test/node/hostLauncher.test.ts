@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { LAUNCHER_SCRIPT } from '../../src/node/ssh/hostLauncher.js';
+import { LAUNCHER_SCRIPT, restoreHostPath } from '../../src/node/ssh/hostLauncher.js';
 import { commandLine, serveCommandLine } from '../../src/node/ssh/remoteCommand.js';
 import { uploadScript } from '../../src/node/ssh/uploadScript.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
@@ -78,6 +78,22 @@ describe('wn on a host', () => {
       node('.nvm/versions/node/v2/bin', version);
       assert.equal(launch(), 'wn is not installed', version);
     }
+  });
+
+  it('shows why a Node.js doesn’t start', () => {
+    script('path/node', 'echo "libatomic.so.1: cannot open shared object file" >&2; exit 127');
+    assert.match(launch(), /but found none, and ~\/path\/node does not start: libatomic\.so\.1: cannot/);
+    fs.chmodSync(join(home, 'path/node'), 0o644);
+    assert.match(launch(), /does not start: .*Permission denied/);
+  });
+
+  it('learns the host’s own PATH', () => {
+    node('.nvm/versions/node/a/bin', 'v26.9.0');
+    script('path/wn', 'echo "$WN_HOST_PATH"');
+    assert.equal(launch(), '~/path');
+    const env = { PATH: '/nvm:/bin', WN_HOST_PATH: '/bin' };
+    restoreHostPath(env);
+    assert.deepEqual(env, { PATH: '/bin' });
   });
 
   it('is the one that was installed last, unless the user names one', () => {

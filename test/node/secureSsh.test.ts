@@ -7,7 +7,7 @@ import ssh2 from 'ssh2';
 import { toHex } from '../../src/core/bytes.js';
 import type { FramedChannel } from '../../src/node/net/framing.js';
 import { formatOpenSshKey, keyPairFromSeed } from '../../src/node/opensshKey.js';
-import { acceptSshChannel, startSshClientChannel } from '../../src/node/ssh/secureSsh.js';
+import { acceptSshChannel, SSH_ALGORITHMS, startSshClientChannel } from '../../src/node/ssh/secureSsh.js';
 import { describeChannel } from '../conform/channel.js';
 import { rejects } from '../conform/expect.js';
 
@@ -213,6 +213,20 @@ describe('ssh2: who may come, and what a bad one gets', () => {
     };
     assert.equal(await loginSignedBy(DIALLER), 'let in');
     assert.match(await loginSignedBy(OTHER), /authentication methods failed/);
+  });
+
+  it('prefers the post-quantum key exchange, and takes that of 0.10.0', async () => {
+    for (const [kex, agreed] of [
+      [SSH_ALGORITHMS.kex, 'mlkem768x25519-sha256'],
+      [['curve25519-sha256'], 'curve25519-sha256'],
+    ] as const) {
+      const [near, far] = await sockets();
+      const accepted = rejects(acceptSshChannel(far, { seed: seedOf(ACCEPTOR) }), 'unreachable');
+      const dialler = client(near, { algorithms: { kex } as ssh2.Algorithms });
+      assert.equal((await once(dialler, 'handshake'))[0].kex, agreed);
+      near.destroy();
+      await accepted;
+    }
   });
 
   it('offers no old algorithm', async () => {

@@ -105,9 +105,9 @@ export function exitCodeOfGaps(gaps: readonly Gap[] = []): ExitCode {
   return gaps.some(({ kind }) => kind === 'right') ? EXIT.denied : EXIT.partly;
 }
 
-/** True if a later sync may close the gap although nobody does anything on this device. */
+/** True if a later sync is likely to close the gap. Missing content may be on one device alone. */
 export function mayCloseByItself(gap: Gap): boolean {
-  return !concernsOwnWork(gap) && gap.kind !== 'version';
+  return !concernsOwnWork(gap) && gap.kind !== 'version' && gap.kind !== 'content';
 }
 
 function concernsOwnWork({ kind }: Gap): boolean {

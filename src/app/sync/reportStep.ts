@@ -3,7 +3,6 @@ import { nonEmpty } from '../../core/collections.js';
 import { EXIT, WnError, joinHints, messageAndHint } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
-import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
 import { NOTICES } from '../findings/noticeTable.js';
 import { storeUntold } from '../workspace/untoldFile.js';
@@ -190,8 +189,7 @@ async function areGapsTolerated(
   if (gaps.length === 0 && !isSure) return false;
   const sinceMs = await noteGapsSince(ports, gaps.length > 0);
   const isRecent = sinceMs !== null && Math.abs(ports.clock.wallMs() - sinceMs) < tolerateMs;
-  // Content that doesn't fit on this disk won't arrive by itself.
-  return isRecent && gaps.every(mayCloseByItself) && chunkPlanOf(replica) === null;
+  return isRecent && gaps.every(mayCloseByItself);
 }
 
 /** The error of a sync whose commit was held back. It carries the outcome of the exchange. */

@@ -29,7 +29,7 @@ export function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
     out.prose`claimed by ${deviceNameOrShortKey(owner, ownerName)}, token ${token}, ${style.isPlain ? 'ends' : 'until'} ${style.when(until)}`;
   }
   for (const reason of shown.notReady ?? []) out.prose`not ready: ${reason}`;
-  if (shown.abandoned === true) out.line('abandoned: its claim ran out, so others may take it');
+  if (shown.abandoned === true) out.line('abandoned: its claim has ended, so others may take it');
   if (shown.owned !== undefined) {
     out.line`${style.dim(`strong: ${Object.keys(shown.owned).join(', ')}`)}`;
   }

@@ -25,20 +25,20 @@ import {
 import type { IncomingStream } from './incoming.js';
 import type { SyncStoreQueries } from './store.js';
 import type { StrongLogTransfer } from './strong.js';
+import { type AdmittedPeer } from './handshake.js';
 
 /** Limits the answers that wait for a peer that never reads. A device fetches what it can't ask about. */
 const QUESTIONS_MAX = 256;
 const ID_CHARS = 2 * HOLDS_ID_BYTES;
 
-/** Tells a peer that sends commits whether this side keeps all their contents, or leaves some out. */
-export function aboutContents({
-  keepsAllVersions,
-  omitsFolders,
-}: SyncStoreQueriesQueries): readonly SyncEffect[] {
-  if (omitsFolders === true) return [sendMessage({ type: 'omits' })];
-  return keepsAllVersions === true
-    ? [sendMessage({ type: 'takesIds' }), sendMessage({ type: 'keeps' })]
-    : [];
+/** Tells the peer that it may leave old versions to this side, or that this side leaves contents out. */
+export function aboutContents(
+  { keepsAllVersions, omitsFolders }: SyncStoreQueries,
+  { sending, receiving }: Pick<AdmittedPeer, 'sending' | 'receiving'>,
+): readonly SyncEffect[] {
+  if (omitsFolders === true) return receiving ? [sendMessage({ type: 'omits' })] : [];
+  if (keepsAllVersions !== true || !sending) return [];
+  return [sendMessage({ type: 'takesIds' }), sendMessage({ type: 'keeps' })];
 }
 
 /** Puts chunks into HOLDS messages, and matches each HELD with its question. */

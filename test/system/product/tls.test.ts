@@ -10,6 +10,7 @@ import { Authority, selfSigned, type Certificate } from '../../support/authority
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { skip } from '../../support/skip.js';
 
 const HOUR_MS = 3_600_000;
 const HERE = ['127.0.0.1'];
@@ -59,6 +60,13 @@ describe('wn relay with a certificate', function () {
       }
     });
   }
+
+  it('is trusted if the system trusts its authority', async function () {
+    // Elsewhere, Node.js reads a store that a test must not change.
+    if (process.platform !== 'linux') skip(this, 'needs Linux');
+    const trusting = desk.with({ NODE_EXTRA_CA_CERTS: '', SSL_CERT_FILE: join(folder, 'ca.pem') });
+    (await serveThrough(trusting, relay.address)).child.kill('SIGKILL');
+  });
 
   it('is replaced by a renewed one at SIGHUP, which cuts nobody off', async () => {
     const shown = async (): Promise<string> => {
