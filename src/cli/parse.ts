@@ -10,6 +10,7 @@
 import { parse as oclifParse } from '@oclif/core/parser';
 import type { ArgInput, FlagInput } from '@oclif/core/interfaces';
 import { toUsageError } from './usageError.js';
+import { WnError } from '../core/errors.js';
 
 export interface ParsableCommand {
   id: string;
@@ -132,6 +133,23 @@ function rejectPrototypeNames(argv: readonly string[]): void {
   }
 }
 
+/** The parser would take the value of `--word-diff=porcelain` for an argument. */
+function rejectValuesOfSwitches({ flags, byWord, byChar }: Spec, argv: readonly string[]): void {
+  const typeOf = (token: string): string | undefined =>
+    flags[(token.startsWith('--') ? byWord.get(token.slice(2)) : byChar.get(token.slice(1))) ?? '']
+      ?.type;
+  for (const [at, token] of argv.entries()) {
+    if (token === '--') return;
+    const [, name = '', value] = /^(--[^=]+)=(.*)$/s.exec(token) ?? [];
+    const before = argv[at - 1] ?? '';
+    if (typeOf(name) !== 'boolean' || (before.startsWith('-') && typeOf(before) === 'option'))
+      continue;
+    throw new WnError('usage', `wn has the flag ${name}, but not its value “${value}”`, {
+      hint: `write ${name} without a value`,
+    });
+  }
+}
+
 /** Synchronous for a line without flags. Throws `usage`, or the error of a flag's own `parse`. */
 export function parseCommandLine(
   command: ParsableCommand,
@@ -150,6 +168,7 @@ async function parseFlags(
   let parsed;
   try {
     rejectPrototypeNames(argv);
+    rejectValuesOfSwitches(spec, argv);
     parsed = await oclifParse([...argv], {
       args: spec.args,
       flags: mentioned(spec, argv),

@@ -31,12 +31,6 @@ export function toUsageError(
     const [unknown = ''] = unknownFlags;
     if (/^--ticket(=|$)/.test(unknown) && command !== 'join')
       return needsCopyError(commandName(command as CommandName));
-    const [, name = '', value] = /^(--[^=]+)=(.*)$/s.exec(unknown) ?? [];
-    if (flags.includes(name)) {
-      return new WnError('usage', `wn has ${name}, but not its value ${value}`, {
-        hint: say`write ${name} without a value, or ${hint}`,
-      });
-    }
     const habit = hintForGitFlag(command, unknown);
     if (habit !== undefined)
       return new WnError('usage', `unknown flag: ${unknown}`, { hint: habit });

@@ -382,8 +382,10 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
 
   /** A script that uses Git's spellings expects a line for each commit, and no other. */
   private get hasRemarks(): boolean {
-    const { format, 'max-count': maxCount, limit } = this.flags;
-    const isGitLike = (maxCount ?? limit) !== undefined || this.#isRange;
+    const { format, 'max-count': maxCount, after } = this.flags;
+    // `--limit` and `--after` are wn's own, and their users need the cursor of the next page.
+    const hasGitsCount = after === undefined && this.argv.some((word) => /^-n\d*$/.test(word));
+    const isGitLike = maxCount !== undefined || hasGitsCount || this.#isRange;
     return format === undefined && (this.context.stdout.isTty || !isGitLike);
   }
 
