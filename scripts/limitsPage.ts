@@ -112,6 +112,7 @@ export const OTHER_SECTIONS: readonly Section[] = [
         'lines that one commit replaces, if they are a quarter of the file or more',
         '[a whole version](merging.md#exports-and-notebooks), which can take the file’s full size on disk',
       ],
+      ['DIFF_LINES_MAX', 'lines of a text', 'one conflict of the whole files'],
       ['DATA_CHARS_MAX', 'JSON', BY_LINES],
       ['DATA_VALUES_MAX', 'values in the changed parts of JSON', BY_LINES],
       ['DATA_YAML_CHARS_MAX', 'YAML or TOML', BY_LINES],

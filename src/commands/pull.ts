@@ -5,6 +5,9 @@ import { partlyIfOldVersionsMissing } from '../app/sync/pulledOldVersions.js';
 import type { SynchroniseOptions, SyncResult } from '../app/sync/types.js';
 import { ExchangeCommand, exchangeFlags } from '../cli/options/exchangeCommand.js';
 import { gitFlagsOfPull } from '../cli/options/gitExchangeHabits.js';
+import { omittedContentsText } from '../app/results/oldVersions.js';
+import { say } from '../core/phrase.js';
+import { wn } from '../core/hints/commandLine.js';
 
 export default class Pull extends ExchangeCommand {
   static override readonly summary = 'Fetch commits from remotes';
@@ -36,6 +39,12 @@ export default class Pull extends ExchangeCommand {
     if (!this.has('old-versions')) return super.exchange(options);
     await keepAllVersions(await this.repository());
     const pulled = await super.exchange(options);
-    return pulled && partlyIfOldVersionsMissing((await this.repository()).replica, pulled);
+    const { replica } = await this.repository();
+    const omitted = await omittedContentsText(replica);
+    if (omitted !== null)
+      await this.notice(
+        say`this doesn’t fetch ${omitted}; to read one: ${wn('show', ['REV:PATH'], { raw: true })}`,
+      );
+    return pulled && partlyIfOldVersionsMissing(replica, pulled);
   }
 }

@@ -199,7 +199,9 @@ export const SYNC_CLOSE_MS = 10_000;
 // Text diffs: beyond these limits a diff replaces the whole hunk
 export const DIFF_EDITS_MAX = 1_000;
 export const DIFF_STEPS_MAX = 8_000_000;
-export const DIFF_LINES_MAX = 200_000;
+export const DIFF_LINES_MAX = 500_000;
+/** The same under `MERGE_RULES` before `long`. */
+export const OLDER_DIFF_LINES_MAX = 200_000;
 /** Code units examined on each side of a position to detect whether it splits a grapheme. */
 export const GRAPHEME_LOOKAROUND_MAX = 1_024;
 

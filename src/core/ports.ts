@@ -65,6 +65,8 @@ export interface Storage {
   size(path: Path): Promise<number | null>;
   /** When a file was last written, by the file system's clock. Null if there is no file. */
   modifiedMs?(path: Path): number | null;
+  /** True for a file with a hard link elsewhere. */
+  hasOtherName?(path: Path): boolean;
   /** Changes when a file is written or replaced, unless within one tick of the disk's clock. */
   stampOf?(path: Path): string;
   /** Closes the files kept open for appending. A later append opens its file again. */

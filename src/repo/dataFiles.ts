@@ -254,6 +254,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'strong/deadlines claim-queue worktree-claims/ skipped-tasks skipped-jobs':
         'notes on claims, tasks and jobs',
       'unfinished-join void-reminder recovery-key-path schedule.begun': 'notes of single commands',
+      'conflict-tally': 'the number of open conflicts at the last scheduled run',
       'tree/cleaned.json': 'in a Git work tree: the ids of the tasks that `git clean` has removed',
       'lone-contents.json':
         'the remotes that leave folders out, and the ids of the contents that only this device has',

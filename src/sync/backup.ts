@@ -2,7 +2,7 @@
  * Backups: the configuration, followed by a bundle of everything that a copy holds. The device's
  * key isn't included. The caller handles files and creates the repository on restore.
  *
- *   backup = "wn-backup/1\n" record(JSON {config, joining}) bundle       (`bundle.ts`)
+ *   backup = "wn-backup/p\n" record(JSON {config, joining}) bundle       (`bundle.ts`)
  */
 import { utf8 } from '../core/bytes.js';
 import { wn } from '../core/hints/commandLine.js';
@@ -19,7 +19,6 @@ import {
   parseConfig,
   parseJoinCredentials,
   readConfig,
-  repositoryFormat,
   type Config,
   type JoinCredentials,
 } from '../repo/config/api.js';
@@ -30,14 +29,14 @@ import {
   type BundleImportResult,
   type BundleTarget,
   checkMagic,
-  magicLineOf,
+  PACKED_BACKUP_LINE,
 } from './bundle.js';
 import { ReplicaStore } from './replicaStore.js';
 import type { BundleSource, AdvertisedLogHead, Chunk, CommitRun } from './session/store.js';
 import { prependFrames } from '../core/channels.js';
 import { countCommitsInRuns } from './session/pack.js';
-
-const MAGIC = magicLineOf('backup');
+import type { Deflate } from '../core/ports.js';
+import { storedForms } from '../repo/blobs/api.js';
 
 /** The part of a backup before the commits. */
 export interface BackupHeader {
@@ -65,22 +64,27 @@ export async function* writeBackup(
     });
   }
   refuseLongMessages(replica);
-  yield magicLineOf('backup', repositoryFormat(replica.ports.storage));
+  yield PACKED_BACKUP_LINE;
   yield encodeRecord(head);
   // Reads all logs at one moment, so that no commit is included without its predecessors.
   do replica.history.allLogs();
   while (replica.catchUp());
-  yield* writeBundle(everythingOf(replica), [], fetched);
+  const store = new ReplicaStore(replica);
+  async function* chunks(): AsyncGenerator<Chunk> {
+    // These come first, because their transfer may add lists of chunks to the copy.
+    yield* fetched ?? [];
+    yield* storedForms(replica.blobs, store.blobsSince([]));
+  }
+  yield* writeBundle(commitsOf(replica, store), [], chunks(), replica.ports.deflate);
 }
 
 /** Adapts a replica for a bundle that also has its pending commits, which a sync leaves out. */
-function everythingOf(replica: Replica): BundleSource {
-  const store = new ReplicaStore(replica);
+function commitsOf(replica: Replica, store: ReplicaStore): BundleSource {
   return {
     workspace: store.workspace,
     strong: store.strong,
-    readBlob: (hash, buffer) => store.readBlob(hash, buffer),
-    blobsSince: (have) => store.blobsSince(have),
+    readBlob: () => null,
+    blobsSince: () => [],
     *since(have: readonly AdvertisedLogHead[]): Iterable<CommitRun> {
       yield* store.since(have);
       let commits = 0;
@@ -105,7 +109,7 @@ export interface Backup {
  */
 export async function openBackup(chunks: AsyncIterable<Uint8Array>): Promise<Backup> {
   const source = chunks[Symbol.asyncIterator]();
-  const start = MAGIC.byteLength;
+  const start = PACKED_BACKUP_LINE.byteLength;
   const enough = start + RECORD_HEAD_BYTES + SYNC_FRAME_BYTES_MAX;
   const buffer = await readAtLeast(source, new Uint8Array(), enough);
   checkMagic(buffer.subarray(0, start), 'backup', {
@@ -125,9 +129,12 @@ export async function openBackup(chunks: AsyncIterable<Uint8Array>): Promise<Bac
 }
 
 /** Reads a whole backup without storing anything. Throws the same errors as `openBackup`. */
-export async function checkBackup(chunks: AsyncIterable<Uint8Array>): Promise<BackupHeader> {
+export async function checkBackup(
+  chunks: AsyncIterable<Uint8Array>,
+  deflate: Deflate,
+): Promise<BackupHeader> {
   const { head, bundle } = await openBackup(chunks);
-  await importBackupBundle(bundle, nowhere(head.config.workspace));
+  await importBackupBundle(bundle, nowhere(head.config.workspace), deflate);
   return head;
 }
 
@@ -135,15 +142,16 @@ export async function checkBackup(chunks: AsyncIterable<Uint8Array>): Promise<Ba
 export async function importBackupBundle(
   bundle: AsyncIterable<Uint8Array>,
   target: BundleTarget,
+  deflate: Deflate,
 ): Promise<BundleImportResult> {
   try {
-    return await importBundle(bundle, target, { isOwn: true });
+    return await importBundle(bundle, target, { deflate });
   } catch (error) {
     throw hasCode(error, 'damage', 'invalid') ? damagedBackup(error) : error;
   }
 }
 
-/** A target that verifies and counts, but stores nothing. */
+/** A target that verifies and counts, but stores nothing. Without its bases, only the digest checks a form. */
 function nowhere(workspace: string): BundleTarget {
   return {
     workspace,
@@ -155,7 +163,8 @@ function nowhere(workspace: string): BundleTarget {
       forks: 0,
     }),
     writeBlobs: async (chunks) =>
-      chunks.filter(({ hash, bytes }) => hashHex('wn/blob/1', bytes) !== hash).length,
+      chunks.filter(({ hash, bytes, isForm }) => !isForm && hashHex('wn/blob/1', bytes) !== hash)
+        .length,
   };
 }
 

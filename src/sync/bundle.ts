@@ -7,7 +7,8 @@
  *   records = BUNDLE HAVE… (RUNS | PART)… RECORDS… BLOB… DONE
  *
  * HAVE lists the commits that the reader must hold already. RECORDS contain the whole strong log.
- * DONE has counts and the digest of everything before it.
+ * DONE has counts and the digest of everything before it. A backup's bundle is **packed**: it may also
+ * have FORM and COMPRESSED.
  */
 import { concat, equalBytes, utf8 } from '../core/bytes.js';
 import { isDamagedDataError, WnError, hasCode } from '../core/errors.js';
@@ -28,9 +29,11 @@ import {
 import { compareWithStore, vectorOf } from './session/have.js';
 import { HavePageAssembler, encodeHavePages } from './session/havePages.js';
 import { readStrongLogFrames } from './session/strongRecords.js';
-import { packBlobs, packRuns, type PackedFrame } from './session/pack.js';
+import { packBlobs, packForm, packRuns, type PackedFrame } from './session/pack.js';
 import type { BundleSource, AdvertisedLogHead, Chunk, SyncStore } from './session/store.js';
 import { FrameImporter, MessageAssemblers } from './intake.js';
+import type { Deflate } from '../core/ports.js';
+import { compressFrame, decompressFrame } from './compressedFrames.js';
 
 /**
  * The first line of a bundle or backup, which names its kind and version. The version is that of the
@@ -46,15 +49,18 @@ export function isOfKind(start: Uint8Array, kind: 'bundle' | 'backup'): boolean 
 }
 
 const MAGIC = magicLineOf('bundle');
+/** Its bundle names the format. A digit would be taken by the next format. */
+export const PACKED_BACKUP_LINE = utf8('wn-backup/p\n');
 
 /**
  * Yields a bundle of everything that `source` holds beyond `since`; an empty `since` means
- * everything. `fetched` has more chunks, which `source` doesn't store.
+ * everything. `fetched` has more chunks, which `source` doesn't store. `deflate` packs the commits.
  */
 export async function* writeBundle(
   source: BundleSource,
   since: readonly AdvertisedLogHead[],
   fetched?: AsyncIterable<Chunk>,
+  deflate?: Deflate,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield magicLineOf('bundle', source.strong?.format?.());
   let digest = INITIAL_DIGEST;
@@ -63,7 +69,7 @@ export async function* writeBundle(
     digest = extendDigest(digest, packed.frame);
     commits += packed.commits;
     blobs += packed.blobs;
-    yield encodeRecord(packed.frame);
+    yield encodeRecord(deflate ? compressFrame(deflate, packed.frame) : packed.frame);
   }
   const seal = digestWithGreetings([MAGIC], digest);
   yield encodeRecord(encodeMessage({ type: 'done', commits, blobs, heldBack: 0, digest: seal }));
@@ -80,8 +86,8 @@ async function* bundleFrames(
   yield* packRuns(source.since(since));
   for await (const { frame } of readStrongLogFrames(source.strong, 0)) yield packed(frame);
   // These come first, because their transfer may add lists of chunks to `source`.
-  for await (const { hash, bytes } of fetched ?? [])
-    yield* packBlobs({ readBlob: () => bytes }, [hash]);
+  for await (const { hash, bytes, isForm } of fetched ?? [])
+    yield* isForm ? [packForm(hash, bytes)] : packBlobs({ readBlob: () => bytes }, [hash]);
   for await (const hash of source.blobsSince(since)) yield* packBlobs(source, [hash]);
 }
 
@@ -101,18 +107,19 @@ export type BundleTarget = Pick<
  * These errors come before anything is stored: `invalid` for another file or workspace,
  * `unknown_format` for a newer version, `condition_not_met` if earlier commits are missing.
  * `damage` means a truncated or altered bundle. Its complete parts are then stored and counted in
- * `details`. `isOwn` is for the user's own backup, whose entries no storage has to confirm.
+ * `details`. `backup` is for the user's own backup, whose entries no storage has to confirm.
  */
 export async function importBundle(
   chunks: AsyncIterable<Uint8Array>,
   target: BundleTarget,
-  { isOwn = false } = {},
+  backup?: { readonly deflate: Deflate },
 ): Promise<BundleImportResult> {
   const reader = new Reader(target);
   const { intake } = reader;
-  intake.trustsEntries = isOwn;
+  intake.trustsEntries = intake.takesForms = backup !== undefined;
   try {
-    for await (const frame of records(chunks)) await reader.take(frame);
+    for await (const frame of records(chunks))
+      await reader.take(backup ? asDamage(() => decompressFrame(backup.deflate, frame)) : frame);
     if (reader.stage !== 'done') throw damaged('it is cut short');
   } catch (error) {
     if (!isDamagedDataError(error)) throw error;
@@ -186,6 +193,7 @@ export function checkMagic(
   kind: 'bundle' | 'backup',
   hints: Readonly<Record<'newer' | 'other', UserText>>,
 ): void {
+  if (kind === 'backup' && equalBytes(start, PACKED_BACKUP_LINE)) return;
   for (let format = 1; format <= NEWEST_FORMAT; format++)
     if (equalBytes(start, magicLineOf(kind, format))) return;
   throw isOfKind(start, kind)

@@ -28,6 +28,8 @@ export class FrameImporter {
   falseBlobs = 0;
   /** True if the entries need no confirmation by the storage that has ordered them. */
   trustsEntries = false;
+  /** Only a backup may have chunks in their stored forms. */
+  takesForms = false;
   /** True if a file with earlier commits couldn't be read. */
   hasGap = false;
   private runs: CommitRun[] = [];
@@ -47,6 +49,8 @@ export class FrameImporter {
     } else if (message.type === 'records') {
       const records = parts.records.add(message) ?? [];
       if (records.length > 0) this.entries.push({ after: message.after, records });
+    } else if (message.type === 'form' && this.takesForms) {
+      this.unstored.push({ hash: message.hash, bytes: message.bytes, isForm: true });
     } else if (message.type !== 'blob') {
       return false;
     } else if (message.bytes !== null) {

@@ -54,7 +54,9 @@ describe('a workspace in a Git checkout', () => {
   describe('with tasks that Git doesn’t track yet', () => {
     const TASKS = ['state/one.md', 'state/two.md'];
     const heldAt = async () =>
-      (await ci.partly('-C', 'state', 'commit')).refused.map(({ path, reason }) => `${reason} ${path}`);
+      (await ci.partly('-C', 'state', 'commit')).refused.map(
+        ({ path, reason }) => `${reason} ${path}`,
+      );
     beforeEach(async () => {
       await joinIn('state');
       track('state');
@@ -67,7 +69,8 @@ describe('a workspace in a Git checkout', () => {
         git('clean', '-f');
         const task = '---\nstatus: todo\n---\nAnother task, with other words.\n';
         if (next === 'a new file') ci.write('state/three.md', task);
-        if (next === 'wn new') await ci.ok('-C', 'state', 'new', 'three.md', '--set', 'status=todo');
+        if (next === 'wn new')
+          await ci.ok('-C', 'state', 'new', 'three.md', '--set', 'status=todo');
         if (next === 'a pull') {
           desk.write('three.md', task);
           await desk.ok('commit');
@@ -87,6 +90,7 @@ describe('a workspace in a Git checkout', () => {
       ci.remove('state/one.md');
       await sync();
       assert(!desk.has('one.md'));
+      ci.remove('state/two.md');
       await ci.ok('-C', 'state', 'rm', 'two.md');
       await sync();
       assert(!desk.has('two.md'));

@@ -36,6 +36,8 @@ function job(change: Partial<Job> = {}): Job {
       after: {},
       parent: null,
       isOrphaned: false,
+      failedBefore: null,
+      trigger: null,
     },
     ...{ timeoutMs: null, retries: 0, state: 'queued', attempt: 0, failures: 0, lost: 0 },
     ...{ dueMs: null, submittedMs: NOW_MS, claimed: false, wake: null, woken: false },
@@ -88,7 +90,7 @@ describe('a job without its worker', () => {
     );
     assert.equal(changesForCancel(orphan, NOW_MS)['state'], 'cancelled');
     assert.equal(changesForCancel({ ...orphan, claimed: true }, NOW_MS)['state'], 'cancelling');
-    assert.equal(changesForRetry()['state'], 'queued');
+    assert.equal(changesForRetry(job({ state: 'failed' }))['state'], 'queued');
   });
 });
 

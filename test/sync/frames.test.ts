@@ -298,6 +298,7 @@ const NUMBER = {
   held: 159,
   takesIds: 160,
   holdsIds: 161,
+  omits: 162,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

@@ -106,6 +106,7 @@ describe('the check for secrets', () => {
       'repeats what the history has': [
         'app/conflicts/conflictList.ts',
         'app/strong/voidDecisions.ts',
+        'jobs/triggers/createRun.ts',
       ],
       'writes only numbers and records of wn': [
         ...[

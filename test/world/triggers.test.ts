@@ -117,6 +117,36 @@ describe('a trigger', () => {
       assert.deepEqual(looks().at(-1)!.files, { Makefile: 'second\n', 'src/app': 'two\n' });
     }));
 
+  it('shows all that waits, and approves nothing by being created again', () =>
+    inWorld(async (world) => {
+      const { ann, bob, looks, settle } = await startTeam(world);
+      await ann.ok(...CI, ...LOOK);
+      await settle();
+      await commitAndSync(bob, 'src/app', 'harmless\n');
+      await commitAndSync(bob, 'Makefile', 'harmful\n');
+      await settle();
+      await ann.ok('job', 'cancel', 'ci');
+      await ann.ok(...CI, ...LOOK);
+      await settle();
+      assert.equal(looks().length, 1);
+      assert.match(await ann.text('job', 'list'), /waiting \(for an approval\)/);
+      const [, words] = /wn (diff [^;]+)/.exec((await triggerOf(ann)).next)!;
+      assert.match(await ann.text(...words!.split(' ')), /\+harmful.*\+harmless/s);
+      await approveAsPrinted(ann);
+      await settle();
+      assert.equal(looks().length, 2);
+    }));
+
+  it('says that a path is gone', () =>
+    inWorld(async (world) => {
+      const { ann, settle } = await startTeam(world);
+      await ann.ok(...CI, ...LOOK);
+      await settle();
+      await ann.ok('mv', 'src', 'source');
+      for (let round = 0; round < 3; round++) await settle();
+      assert.match((await triggerOf(ann)).next, /nothing is at src any more/);
+    }));
+
   it('takes no approval and no last state from a writer', () =>
     inWorld(async (world) => {
       const { ann, bob, looks, settle } = await startTeam(world);

@@ -46,6 +46,7 @@ import { pathInside, resolveTyped } from '../../node/disk/nativePaths.js';
 import { writeWholeHistory } from './wholeHistory.js';
 import { contentsNotHereText, type WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import type { JoinResult } from './renewal.js';
+import { nodeDeflate } from '../../node/deflate.js';
 
 /** The most missing chunks that a backup's result counts. */
 const MISSING_COUNTED_MAX = 10_000;
@@ -80,7 +81,10 @@ export async function backUp(context: Context, name: string): Promise<Outcome<Ba
   if (older !== undefined && older.config.workspace !== replica.ws)
     throw notReplacedError(`${file} is the backup of another workspace, ${older.config.name}`);
   return writeWholeHistory<BackupResult>(context, repository, file, async (chunks, to) => {
-    const bytes = await writeStreamAtomically(to, writeBackup(replica, chunks.notStored()));
+    const bytes = await writeStreamAtomically(
+      to,
+      writeBackup(replica, chunks.notStored({ keepsForms: true })),
+    );
     const missing = Math.min(chunks.missing, MISSING_COUNTED_MAX);
     return { file: to, bytes, commits: replica.history.commitCount(), missing };
   });
@@ -111,7 +115,10 @@ export async function restoreBackup(
     throw new WnError('not_found', `no such file: ${name}`, { safe: 'nothing was written' });
   }
   try {
-    const head = await checkBackup(createReadStream(file, { signal: context.interruption.signal }));
+    const head = await checkBackup(
+      createReadStream(file, { signal: context.interruption.signal }),
+      nodeDeflate,
+    );
     const root = resolveTyped(context.cwd, dir ?? safeFolderName(head.config.name));
     checkEmpty(root);
     return await restoreInto(context, root, file, head);
@@ -164,7 +171,7 @@ async function fill(
   const { bundle } = await openBackup(createReadStream(file));
   // The old versions that the copy had skipped stay skipped.
   const { rejected } = await replica.wanted.replaying(() =>
-    importBackupBundle(bundle, new ReplicaStore(replica)),
+    importBackupBundle(bundle, new ReplicaStore(replica), replica.ports.deflate),
   );
   const refused = refusedHere(replica, basename(file), rejected);
   checkSomethingArrived(replica, refused);

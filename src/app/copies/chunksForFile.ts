@@ -8,6 +8,8 @@ import { hashHex } from '../../core/model/crypto.js';
 import {
   chunkHashesOfBlobs,
   decodeChunkList,
+  parseFormHead,
+  type CheckedChunk,
   type BlobRef,
   type ChunkRequest,
 } from '../../repo/blobs/api.js';
@@ -25,6 +27,8 @@ export class ChunksForFile {
   missing = 0;
   /** The last error of each remote, by its name. */
   private readonly failures = new Map<string, WnError>();
+  /** If set, a chunk goes into the file in the form in which it has come, once its bases are there. */
+  private keepsForms = false;
   private readonly inFile = new Set<string>();
 
   constructor(
@@ -42,7 +46,8 @@ export class ChunksForFile {
   }
 
   /** Yields the chunks that this copy doesn't store. The transfer waits for the reader. */
-  async *notStored(): AsyncGenerator<Chunk> {
+  async *notStored({ keepsForms = false } = {}): AsyncGenerator<Chunk> {
+    this.keepsForms = keepsForms;
     const { replica } = this.repository;
     const refs = await oldVersionsNotHere(replica);
     const hasNoRoom = chunkPlanOf(replica) !== null;
@@ -107,18 +112,24 @@ export class ChunksForFile {
    * comes a second time only if the copy has found room and asked for it.
    */
   private async divert(
-    chunks: readonly Chunk[],
+    chunks: readonly CheckedChunk[],
     write: (chunk: Chunk) => Promise<void>,
   ): Promise<readonly Chunk[]> {
     const wanted = new Set(this.repository.replica.wanted.own());
     const left: Chunk[] = [];
     for (const chunk of chunks) {
-      const { hash, bytes } = chunk;
+      const { hash, bytes, form } = chunk;
       if (decodeChunkList(bytes) || hashHex('wn/blob/1', bytes) !== hash) {
         left.push(chunk);
       } else if (!this.inFile.has(hash)) {
-        await write(chunk);
+        const isReadable =
+          form && parseFormHead(form)!.bases.every((base) => this.inFile.has(base));
+        await write(
+          this.keepsForms && isReadable ? { hash, bytes: form, isForm: true } : { hash, bytes },
+        );
         this.inFile.add(hash);
+        // The next version comes as a delta on this one, which the copy doesn't store.
+        this.repository.replica.blobs.rememberBase({ hash, bytes });
       } else if (wanted.has(hash)) {
         left.push(chunk);
       }

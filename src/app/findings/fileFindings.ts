@@ -1,5 +1,5 @@
 /** Compares the folder with the workspace: what a commit would leave out, and what isn't written yet. */
-import { nextStepOf, adviceOf } from '../../core/errors.js';
+import { nextStepOf, adviceOf, messageAndHint } from '../../core/errors.js';
 import { unfinished } from '../../core/hints/commandName.js';
 import { INNER_REPOSITORY, repositoryFinder } from '../../core/innerRepository.js';
 import { named, say, type UserText } from '../../core/phrase.js';
@@ -47,6 +47,7 @@ import { NAMES_SHOWN } from './mergeEqual.js';
 import { packageAdvice } from './packageAdvice.js';
 import { outsideCommit, type PathOutsideCommit } from './outsideCommit.js';
 import type { HeldPath, UnwrittenPath } from '../../tree/paths/holds.js';
+import { MissingFolderError } from '../../repo/omittedFolders.js';
 
 export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes' | 'lookalikes'> {
   readonly clean: boolean;
@@ -270,6 +271,8 @@ function innerRepositoryFinding(folder: string): CopyFinding {
 }
 
 function retryHint({ replica, work }: Repository, path: string): UserText {
+  const missing = work.followed.name === null ? null : MissingFolderError.of(work.shown);
+  if (missing !== null) return messageAndHint(missing);
   if (work.followed.name !== null)
     return say`drop the local changes that are in the way, then run: ${wn('sync')}`;
   return replica.author.mayChange ? say`to try again: ${wn('commit')}` : discardHint(path, false);

@@ -179,6 +179,8 @@ class FastImportScript {
       const shown = renderNode(now, node, path);
       if (shown !== null && shown.type !== 'symlink' && shown.isPrivate) this.onPrivate();
       if (shown === null) this.lacking.add(path);
+      // An older version in its place would pass for the right one.
+      if (shown === null && files.delete(path)) return [[`D ${quoted(path)}\n`]];
       if (shown === null || shown.type === 'folder') return [];
       const isLink = shown.type === 'symlink';
       const mode = isLink ? '120000' : shown.executable ? '100755' : '100644';

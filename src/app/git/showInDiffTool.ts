@@ -17,6 +17,7 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { nameForTool, writeForTool, type GitTool } from './gitTool.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 /** From here on, an exit code means that the shell couldn't run the tool, or that a signal ended it. */
 const FIRST_FATAL_EXIT = 126;
@@ -50,10 +51,17 @@ export async function showInDiffTool(
       });
     }
   };
+  const omitted = new OmittedFolders(repository.replica);
+  // A file that this copy leaves out is only in the history.
+  const stateOf = (side: 0 | 1, file: ComparedFile): FoldedState | null =>
+    states[side] ??
+    (omitted.has(file) && repository.work.dir.stat(file.path) === null
+      ? repository.work.shown
+      : null);
   const place = (side: 0 | 1, file: ComparedFile | null, name: string): string =>
     file === null
       ? '/dev/null'
-      : provide(repository, states[side], file, join(folders[side], name));
+      : provide(repository, stateOf(side, file), file, join(folders[side], name));
   try {
     for (const folder of folders) fs.mkdirSync(folder);
     if (asFolders) {
@@ -70,7 +78,7 @@ export async function showInDiffTool(
       const plain = diff.path.split('/').map(nameForTool).join('/');
       const [local = '', remote = ''] = ([0, 1] as const).map((side) => {
         const file = [before, after][side]!;
-        const isOwn = states[side] === null && file?.type === 'file' && file.path === plain;
+        const isOwn = file?.type === 'file' && file.path === plain && stateOf(side, file) === null;
         return isOwn ? join(repository.location.root, plain) : place(side, file, baseName(plain));
       });
       await open(local, remote, plain);

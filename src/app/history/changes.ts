@@ -58,14 +58,15 @@ export function countChangedLines(
   changes: Iterable<FileComparison & { readonly node?: NodeId }>,
 ): readonly ChangedLineCounts[] {
   const stats = new Map<NodeId | FileDiff, ChangedLineCounts>();
-  for (const { node, diff } of changes) {
+  for (const { node, diff, isHalfOfMove } of changes) {
     const { path, change, from, hunks, fields, binary } = diff;
-    const earlier = stats.get(node ?? diff);
+    const file = isHalfOfMove ? diff : (node ?? diff);
+    const earlier = stats.get(file);
     const count = (sign: string): number =>
       hunks.flatMap(({ lines }) => lines.filter((line) => line.startsWith(sign))).length;
     const changed = change === 'modified' ? diff.attributes.map(({ attribute }) => attribute) : [];
     const attributes = [...new Set([...(earlier?.attributes ?? []), ...changed])];
-    stats.set(node ?? diff, {
+    stats.set(file, {
       ...earlier,
       path,
       change: change === 'modified' ? (earlier?.change ?? change) : change,

@@ -71,7 +71,7 @@ import { isUnknownMemberError } from '../../sync/session/hello.js';
 import type { PeerRoom } from '../../sync/session/roomNotices.js';
 import { forgetUploadTo, hasOpenUpload } from '../remotes/openUploads.js';
 import { noteDeclinedChunks, noteRoom } from '../remotes/noRoom.js';
-import { checkLoneContents } from '../remotes/loneContents.js';
+import { checkLoneContents } from '../remotes/findLoneContents.js';
 
 export const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
 /**

@@ -12,6 +12,7 @@ import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { baseName, matchesPathFilter } from '../../tree/paths/names.js';
 import type { Repository } from '../workspace/repository.js';
 import type { PurgeSelection } from '../strong/purgeOrders.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 export interface SelectedFiles extends PurgeSelection {
   /** The present or last path of each worknode. */
@@ -73,6 +74,13 @@ export function selectNodes(
   }
   const shown = nodes.flatMap((node) => view.pathOf(node) ?? []);
   const missing = shown.find((path) => keeps && work.dir.stat(path) === null);
+  const omitted = new OmittedFolders(replica).folderOf({ path: missing ?? '', type: 'file' });
+  if (omitted !== null) {
+    throw new WnError('conflict', `this copy leaves out ${omitted}, so ${missing!} can’t be kept`, {
+      safe: 'nothing was changed',
+      hint: 'run the command in a copy that has that folder',
+    });
+  }
   if (missing !== undefined) {
     throw new WnError('conflict', `${missing} isn’t in the folder, so it can’t be kept`, {
       safe: 'nothing was changed',

@@ -72,7 +72,8 @@ import {
   type ExchangeTolerance,
   type ExchangeVerdict,
 } from './exchangeVerdict.js';
-import { checkLoneContents, loneContentsAdvice, type Receiver } from './loneContents.js';
+import { checkLoneContents, type Receiver } from './findLoneContents.js';
+import { loneContentsAdvice } from './loneContents.js';
 
 /**
  * Files are written once, after all exchanges, unless a remote takes this much longer than another.

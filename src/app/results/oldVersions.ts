@@ -3,11 +3,12 @@ import { wn } from '../../core/hints/commandLine.js';
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
-import { missingOldVersions, oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
+import { missingOldVersions, oldVersionsNotHere, largeFiles } from '../../repo/upkeep/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { countWithNoun } from './counted.js';
-import { OmittedFolders } from '../../repo/omittedFolders.js';
+import { omitsFolders, OmittedFolders } from '../../repo/omittedFolders.js';
 import { firstFew } from '../../core/text/firstFew.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
 
 export const FETCH_OLD_VERSIONS = wn('pull', { 'old-versions': true });
 
@@ -32,8 +33,19 @@ export async function withOldVersionsLeftOut(replica: Replica): Promise<WithOldV
 
 /** Completes “lacks …”. Null if this copy has all contents of the folders that it leaves out. */
 export async function omittedContentsText(replica: Replica): Promise<string | null> {
-  if ((await omittedContents(replica)).every((ref) => replica.view.holdsBlob(ref))) return null;
-  return `large files in ${firstFew(new OmittedFolders(replica).paths)}, which this copy leaves out`;
+  const { view } = replica;
+  const files = omitsFolders(replica.config) ? await largeFiles(replica) : [];
+  const lacking = files.filter(
+    ({ isOmitted, current, old }) =>
+      isOmitted && [...current, ...old.map(({ ref }) => ref)].some((ref) => !view.holdsBlob(ref)),
+  );
+  if (lacking.length === 0) return null;
+  const omitted = new OmittedFolders(replica);
+  const folders = lacking.flatMap(
+    ({ node }) => omitted.folderOf({ path: lastKnownPath(view, node), type: 'file' }) ?? [],
+  );
+  const named = folders.length > 0 ? [...new Set(folders)] : omitted.paths;
+  return `large files in ${firstFew(named)}, which this copy leaves out`;
 }
 
 /** Completes “lacks …” for all that this copy leaves to its remotes. Null if that is nothing. */

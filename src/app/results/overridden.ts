@@ -13,6 +13,7 @@ import { whyDeleteIgnored } from '../../tree/fields/owned.js';
 import { baseName, joinPath, parentPath } from '../../tree/paths/names.js';
 import type { Repository } from '../workspace/repository.js';
 import { authorship, deviceNameOrShortKey } from './authorship.js';
+import { readConflictTally } from '../../tree/conflicts/conflictTally.js';
 
 export interface OverriddenChangeResult {
   readonly path: string;
@@ -31,6 +32,7 @@ const TOLD = 'tree/told';
 export async function untoldOverrides(
   repository: Repository,
 ): Promise<readonly OverriddenChangeResult[]> {
+  if (readConflictTally(repository.replica) !== null) return [];
   const all = overriddenOwnChanges(repository.replica);
   const reported = all.length > 0 ? await readReported(repository.replica.ports.storage) : null;
   return all

@@ -24,6 +24,14 @@ import {
   notifyOfProblems,
   notifyOfTakenOut,
 } from '../trouble/notifications.js';
+import {
+  basisOfConflicts,
+  readConflictTally,
+  saveConflictTally,
+} from '../../tree/conflicts/conflictTally.js';
+import { countConflicts } from '../../tree/conflicts/conflicts.js';
+import { untoldConflicts } from '../trouble/newConflicts.js';
+import { untoldOverrides } from '../results/overridden.js';
 
 export interface RunProblem extends CopyFinding {
   /** Tells releases, or a remote's kinds of failure, apart. Unlike the message, it has no times. */
@@ -59,6 +67,9 @@ export async function remindOfConflicts(
   const { replica } = repository;
   const { storage } = replica.ports;
   const nowMs = context.clock.wallMs();
+  const tally = readConflictTally(replica);
+  if (tally !== null && nowMs < (tally.remindAtMs ?? Infinity)) return;
+  const basis = basisOfConflicts(replica);
   const before = (await readJsonCache<Record<NodeId, number>>(storage, REMINDED_PATH)) ?? {};
   const conflicts = conflictsInProgramFiles(replica);
   const named = new Set(fresh.map(({ path }) => path));
@@ -82,6 +93,13 @@ export async function remindOfConflicts(
   }
   if (JSON.stringify(toldMs) !== JSON.stringify(before))
     await writeJsonCache(storage, REMINDED_PATH, toldMs).catch(rethrowIfBug);
+  const count = countConflicts(replica);
+  const isUntold =
+    count > 0 &&
+    (await untoldConflicts(repository)).length + (await untoldOverrides(repository)).length > 0;
+  const oldestMs = Object.values(toldMs).reduce((a, b) => Math.min(a, b), Infinity);
+  const remindAtMs = oldestMs === Infinity ? null : oldestMs + WEEK_MS;
+  await saveConflictTally(replica, isUntold ? null : basis, { count, remindAtMs });
 }
 
 /** The problems in the list of findings after a run. Also records them, and shows them on the desktop. */

@@ -37,6 +37,7 @@ import { answerQuestion } from './answers.js';
 import { lastingHolds, readHoldRecord, type RecordedHold } from '../../tree/commit/holdRecord.js';
 import { isKeptOutByRule } from '../../tree/paths/holds.js';
 import { joinNotes } from '../../tree/conflicts/joinNotes.js';
+import { readConflictTally } from '../../tree/conflicts/conflictTally.js';
 
 const NOTES_PATH = 'conflict-notes.json';
 const LOCK_PATH = 'conflict-notes.lock';
@@ -127,7 +128,10 @@ async function update(repository: Repository, seen?: string): Promise<ConflictsF
     else refusals.set(note.key, refusal);
   }
   const questions = questionNotes(repository, asked, refusals);
-  const { shared: conflicts, races } = await listOpenConflicts(repository);
+  const isKnown = text !== null && answers.size === 0 && areCurrent(repository, stored, committed);
+  const { shared: conflicts, races } = isKnown
+    ? { shared: [], races: await listRaces(repository) }
+    : await listOpenConflicts(repository);
   const ofRaces = races.map((race) => {
     const note = noteOfRace(replica, race);
     const earlier = before.get(note.key);
@@ -135,12 +139,11 @@ async function update(repository: Repository, seen?: string): Promise<ConflictsF
     const isSame = earlier?.conflict.isUncommitted && earlier.conflict.path === race.path;
     return isSame && !race.commits ? earlier : note;
   });
-  const open = [...conflicts.map((each) => noteOf(replica, each)), ...ofRaces].map(
-    (note): ConflictNote => {
-      const refusal = refusals.get(note.key) ?? before.get(note.key)?.refusal;
-      return { ...note, ...(refusal !== undefined && { refusal }) };
-    },
-  );
+  const ofShared = isKnown ? committed : conflicts.map((each) => noteOf(replica, each));
+  const open = [...ofShared, ...ofRaces].map((note): ConflictNote => {
+    const refusal = refusals.get(note.key) ?? before.get(note.key)?.refusal;
+    return { ...note, ...(refusal !== undefined && { refusal }) };
+  });
   const openKeys = new Set(open.map(({ key }) => key));
   // Deleting the file dismisses what only the file had.
   const isDismissed = ({ key, isTypedOver, conflict }: ConflictNote): boolean =>
@@ -162,6 +165,18 @@ async function update(repository: Repository, seen?: string): Promise<ConflictsF
     await storage.replace(NOTES_PATH, utf8(JSON.stringify(next)));
   const fresh = notes.filter(({ key }) => !before.has(key));
   return { notes, fresh, questions, freshSaves: freshSaves(asked, questions), hasCommitted };
+}
+
+/** True if the stored notes are those of the open conflicts. `wn up` needs the conflicts for its copies of versions. */
+function areCurrent(
+  { replica, own }: Repository,
+  stored: StoredNotes | null,
+  notes: readonly ConflictNote[],
+): boolean {
+  const isSameHistory = String([...frontierNow(replica.history)]) === String(stored?.frontier);
+  return (
+    isSameHistory && !own.commitsEachSave && readConflictTally(replica)?.count === notes.length
+  );
 }
 
 /** The paths that automatic commits have held, and that have no question. Those of one cause share a note. */

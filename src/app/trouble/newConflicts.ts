@@ -6,6 +6,7 @@ import { countConflicts, listConflicts } from '../../tree/conflicts/conflicts.js
 import type { ConflictedFile } from '../results/notices.js';
 import type { Repository } from '../workspace/repository.js';
 import { noteOf, type ConflictNote } from './conflictNotes.js';
+import { readConflictTally } from '../../tree/conflicts/conflictTally.js';
 
 /** The keys of the reported conflicts. If the file is lost, they are reported a second time. */
 const PATH = 'reported-conflicts';
@@ -15,6 +16,7 @@ export function conflictNotesOf(replica: Replica): readonly ConflictNote[] {
 }
 
 export async function untoldConflicts(repository: Repository): Promise<readonly ConflictedFile[]> {
+  if (readConflictTally(repository.replica) !== null) return [];
   return conflictedFiles(...(await updateReported(repository, [])));
 }
 

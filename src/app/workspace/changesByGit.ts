@@ -116,7 +116,7 @@ const PUT_AWAY = ['refs/stash', 'refs/stash^3', 'ORIG_HEAD'];
 
 /** A missing file that Git's index or newest commit still has was deleted by the user. */
 function removedTasks(
-  { location, state, cleaned }: Checkout,
+  { location, work, state, cleaned }: Checkout,
   tasks: readonly TreeEntry[],
 ): readonly HeldPath[] {
   if (tasks.length === 0) return [];
@@ -126,7 +126,10 @@ function removedTasks(
     listed('ls-tree', '-r', '-z', '--name-only', commit);
   const putAway = new Set(PUT_AWAY.flatMap(filesOf));
   const tracked = new Set([...listed('ls-files', '-z'), ...filesOf('HEAD')]);
-  const untracked = tasks.filter(({ path }) => !tracked.has(path));
+  // `wn rm` may have committed the delete already.
+  const untracked = tasks.filter(
+    ({ node, path }) => !tracked.has(path) && work.replica.view.pathOf(node) !== null,
+  );
   const { removed = [], others = [] } = Object.groupBy(untracked, ({ path }) =>
     putAway.has(path) ? 'removed' : 'others',
   );

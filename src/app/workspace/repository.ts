@@ -373,11 +373,11 @@ export function repositoryFromReplica(
     grouped: context.inBatch,
     aroundUpdate: (state, update) => repository.aroundUpdate(state, update),
     guard: (state, scanned, moves) => {
-      const all = work instanceof MarkedCopy ? work.withoutRemovedFiles(scanned, moves) : scanned;
-      const isInGit = gitWorkTreeRoot(location.root) !== null;
-      const cleaned = work instanceof MarkedCopy ? work.cleaned : undefined;
-      const found = isInGit
-        ? withoutChangesByGit({ location, work, state, cleaned }, all, moves)
+      const marked = work instanceof MarkedCopy ? work : undefined;
+      const all = marked?.withoutRemovedFiles(scanned, moves) ?? scanned;
+      const checkout = { location, work, state, cleaned: marked?.cleaned };
+      const found = gitWorkTreeRoot(location.root)
+        ? withoutChangesByGit(checkout, all, moves)
         : all;
       return repository.extraGuard?.(state, found, moves) ?? found;
     },

@@ -52,7 +52,7 @@ function* withoutMoves<Change extends FileComparison>(
     const { diff, before, after } = change;
     if (diff.change !== 'moved') yield change;
     else {
-      yield { ...change, diff: compareFiles(before, null)!, after: null };
+      yield { ...change, diff: compareFiles(before, null)!, after: null, isHalfOfMove: true };
       yield { ...change, diff: compareFiles(null, after)!, before: null };
     }
   }

@@ -6,13 +6,14 @@ import { ownJobOrName } from '../../jobs/client/findByName.js';
 import { approveStates } from '../../jobs/triggers/approve.js';
 import { triggerLine, triggerStatus, type TriggerStatus } from '../../jobs/triggers/status.js';
 import type { Moment } from '../../repo/past/api.js';
+import { catchUpFully } from '../../app/remotes/catchUp.js';
 
 export default class JobApprove extends WnCommand<typeof JobApprove, TriggerStatus> {
   static override readonly summary = 'Let a trigger run on a writer’s commits';
   static override readonly purpose = 'tasks';
   static override readonly description =
     'A commit on a trigger’s paths can change what the workers run. So if its author lacks the right execute, ' +
-    'the next run waits. wn status names those commits, and the command that approves them. Read them first, with wn show.\n\n' +
+    'the next run waits. wn status prints the command that shows their changes, and the one that approves them.\n\n' +
     'You approve the named commits and all that their authors had, but no commit that has arrived since. ' +
     'To turn a commit down, undo it, and approve the undo.\n\n' +
     'This needs the right execute and the consensus group.';
@@ -38,7 +39,10 @@ export default class JobApprove extends WnCommand<typeof JobApprove, TriggerStat
     for (const text of [this.args.revisions].flat())
       moments.push(await revisionUpTo(this.context, replica, text));
     const ref = ownJobOrName(replica, this.args.trigger);
-    return triggerStatus(replica, await approveStates(group, ref, moments, this.flags.timeout));
+    const found = await approveStates(group, ref, moments, this.flags.timeout);
+    // A later commit may need an approval, too.
+    await catchUpFully(this.context, group.repository, this.flags.timeout);
+    return triggerStatus(replica, found);
   }
 
   protected render(status: TriggerStatus, out: TextOutput): void {

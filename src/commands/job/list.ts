@@ -11,6 +11,12 @@ import { pageOf, type Page } from '../../app/results/paging.js';
 import { JOB_STATES } from '../../jobs/model/job.js';
 import { renderJobList } from '../../cli/render/jobList.js';
 import { pageFlags, pageOptions, renderNextPageHint } from '../../cli/render/pages.js';
+import { triggerStatuses, type TriggerStatus } from '../../jobs/triggers/status.js';
+
+const BLOCKED: Partial<Record<TriggerStatus['state'], string>> = {
+  unapproved: 'for an approval',
+  conflict: 'for a conflict to be resolved',
+};
 
 export default class JobList extends WnCommand<typeof JobList, Page<JobStatus>> {
   static override readonly summary = 'List jobs, newest first';
@@ -41,7 +47,13 @@ export default class JobList extends WnCommand<typeof JobList, Page<JobStatus>> 
     const { state } = this.flags;
     const { clock, stdout, json } = this.context;
     const nowMs = clock.wallMs();
-    const all = listJobs(replica, nowMs);
+    const triggers = new Map(
+      (await triggerStatuses(replica)).map((one) => [one.trigger, one.state]),
+    );
+    const all = listJobs(replica, nowMs).map((job) => {
+      const waits = BLOCKED[triggers.get(job.job) ?? 'idle'];
+      return waits === undefined ? job : { ...job, waits };
+    });
     const jobs = all.filter((job) => state === undefined || job.state === state);
     const places = new Map(all.map(({ job }, place) => [job, place]));
     const placeOf = (name: string): number => places.get(name) ?? -1;

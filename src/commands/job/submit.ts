@@ -250,6 +250,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const paths = on?.flatMap((path) => repository.existing([path]) ?? ['']) ?? [''];
     await this.warnOfUncommitted(repository, paths, 'the runs won’t get');
     const options = {
+      name: this.flags.name ?? this.flags.key,
       paths,
       daily,
       trustsWriters,

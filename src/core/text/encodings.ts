@@ -44,7 +44,7 @@ export function isAscii(text: string): boolean {
 /** Keeps a byte order mark. Null if the bytes are invalid in the encoding or code page. */
 export function decodeWith(label: string, bytes: Uint8Array): string | null {
   if (label === BYTES_AS_CHARACTERS || label === 'ascii')
-    return Buffer.from(bytes).toString('latin1');
+    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
   return tryOr(null, () => new TextDecoder(label, { fatal: true, ignoreBOM: true }).decode(bytes));
 }
 

@@ -4,7 +4,8 @@
  * A line includes its `\n`.
  */
 import { lowerBound, internKey } from '../../core/collections.js';
-import { DIFF_LINES_MAX } from '../../core/limits.js';
+import { DIFF_LINES_MAX, OLDER_DIFF_LINES_MAX } from '../../core/limits.js';
+import { MERGE_RULES } from '../../core/model/op.js';
 import {
   editScript,
   newDiffBudget,
@@ -20,6 +21,22 @@ export interface LineDiff {
   /** The start of each line, followed by the end of the text. */
   readonly aStarts: Int32Array;
   readonly bStarts: Int32Array;
+}
+
+let linesMax = DIFF_LINES_MAX;
+
+/**
+ * Runs `work` with the limit on lines that these `MERGE_RULES` have. Dozens of steps of a merge compare
+ * lines, and each must give up where it did for the author of stored history.
+ */
+export function diffingByRules<T>(rules: number, work: () => T): T {
+  const before = linesMax;
+  linesMax = rules < MERGE_RULES.long ? OLDER_DIFF_LINES_MAX : DIFF_LINES_MAX;
+  try {
+    return work();
+  } finally {
+    linesMax = before;
+  }
 }
 
 /**
@@ -38,7 +55,7 @@ export function diffByLine(
   const aCount = aEnd - aStart;
   const bCount = bEnd - bStart;
   if (aCount === 0 && bCount === 0) return { edits: [], aStarts, bStarts };
-  const isPlain = aCount === 0 || bCount === 0 || Math.max(aCount, bCount) > DIFF_LINES_MAX;
+  const isPlain = aCount === 0 || bCount === 0 || Math.max(aCount, bCount) > linesMax;
   if (isPlain) return { edits: [{ aStart, aEnd, bStart, bEnd }], aStarts, bStarts };
   const idOf = new Map<string, number>();
   const aIds = numberLines(a, aStarts.subarray(aStart, aEnd + 1), idOf);
@@ -162,7 +179,7 @@ function commonEnds(a: string, b: string, aStarts: Int32Array, bStarts: Int32Arr
 }
 
 /** Bisects, because the engine compares two strings many times faster than a loop over their units. */
-function equalLength(max: number, isEqual: (from: number, to: number) => boolean): number {
+export function equalLength(max: number, isEqual: (from: number, to: number) => boolean): number {
   let [low, high] = [0, max];
   while (low < high) {
     const middle = (low + high + 1) >>> 1;

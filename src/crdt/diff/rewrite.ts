@@ -1,36 +1,43 @@
 /** Estimates the work of a merge from the lines that one side has replaced, without computing a diff. */
-import { linesOf } from './lines.js';
+import { lineStarts } from './lines.js';
 
 /** More lines than a note or a source file of usual size has, even after a formatter. */
 export const REWRITTEN_LINES_MIN = 2_500;
 const REWRITTEN_SHARE_MIN = 1 / 4;
 /** A long line counts once more for each stretch of this length. */
 const LINE_UNITS = 200;
+const WEIGHTS = 2 ** 20;
 
 /** True if many lines are gone, and many are new. Adding or deleting alone merges quickly. */
 export function isRewrite(before: string, after: string): boolean {
   if (Math.min(before.length, after.length) < REWRITTEN_LINES_MIN) return false;
-  /** How much more often each line occurs afterwards. */
-  const surplus = new Map<string, number>();
-  const count = (line: string, by: number): void =>
-    void surplus.set(line, (surplus.get(line) ?? 0) + by);
-  const newLines = linesOf(after)[Symbol.iterator]();
-  let all = 0;
-  for (const line of linesOf(before)) {
-    all += weightOf(line);
-    const other = newLines.next().value as string | undefined;
-    if (other === line) continue;
-    count(line, -1);
-    if (other !== undefined) count(other, 1);
-  }
-  for (let next = newLines.next(); next.done !== true; next = newLines.next()) count(next.value, 1);
-  let gone = 0;
-  let added = 0;
-  for (const [line, more] of surplus) {
-    if (more < 0) gone -= more * weightOf(line);
-    else added += more * weightOf(line);
+  const [old, now] = [lineKeys(before), lineKeys(after)];
+  let [all, gone, added] = [0, 0, 0];
+  for (let [a, b] = [0, 0]; a < old.length || b < now.length;) {
+    const [one, other] = [old[a] ?? Infinity, now[b] ?? Infinity];
+    if (one <= other) all += old[a++]! % WEIGHTS;
+    if (one < other) gone += one % WEIGHTS;
+    else if (other < one) added += other % WEIGHTS;
+    if (other <= one) b++;
   }
   return Math.min(gone, added) >= REWRITTEN_LINES_MIN && gone >= REWRITTEN_SHARE_MIN * all;
+}
+
+/** For each line, its FNV-1a hash followed by its weight; sorted. A map of the lines takes five times as long. */
+function lineKeys(text: string): Float64Array {
+  const starts = lineStarts(text);
+  const keys = new Float64Array(starts.length - 1);
+  for (let line = 0; line < keys.length; line++)
+    keys[line] = keyOf(text, starts[line]!, starts[line + 1]!);
+  return keys.sort();
+}
+
+/** A blank line needs no merging, and so has no weight. */
+function keyOf(text: string, start: number, end: number): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  const weight = text[start] === '\n' ? 0 : 1 + Math.floor((end - start) / LINE_UNITS);
+  return (hash >>> 0) * WEIGHTS + Math.min(weight, WEIGHTS - 1);
 }
 
 /** Whether a merge of two versions with their base would take too long. */
@@ -40,9 +47,4 @@ export function areBothRewritten({
   later,
 }: Readonly<Record<'base' | 'earlier' | 'later', string>>): boolean {
   return earlier !== later && isRewrite(base, earlier) && isRewrite(base, later);
-}
-
-/** A blank line needs no merging. */
-function weightOf(line: string): number {
-  return line === '\n' ? 0 : 1 + Math.floor(line.length / LINE_UNITS);
 }

@@ -175,7 +175,8 @@ function authorsRows(
   sides: readonly TextWithClashes[],
 ): readonly TextReplacement[] {
   const { base, earlier, later } = fresh.versions;
-  const rows = authorsRowsOf({ base: base.text, earlier: earlier.text, later: later.text });
+  // This merges the table a second time, so it runs only for a new conflict.
+  let rows: ReadonlyMap<string, string> | undefined;
   const [shownFor, shownAt] = [new Map<string, string>(), new Map<string, string>()];
   const headingsOf = (table: string): string => table.slice(0, table.indexOf('\n'));
   for (const side of sides.filter((each) => headingsOf(each.text) === headingsOf(text))) {
@@ -193,7 +194,9 @@ function authorsRows(
     const isFresh = fresh.clashes.some((each) => each.range === range);
     if (replacements.some(isAtRange) || (!isFresh && fresh.clashes.some(isAtRange))) continue;
     const row = text.slice(...range);
-    const own = isFresh ? (rows.get(withFinalNewline(row)) ?? withFinalNewline(row)) : undefined;
+    if (isFresh)
+      rows ??= authorsRowsOf({ base: base.text, earlier: earlier.text, later: later.text });
+    const own = isFresh ? (rows!.get(withFinalNewline(row)) ?? withFinalNewline(row)) : undefined;
     const found = own === undefined ? shownAt.get(clashName(clash)) : (shownFor.get(own) ?? own);
     const by = row.endsWith('\n') ? found : found?.replace(/\n$/, '');
     if (by !== undefined && row !== '' && by !== row) replacements.push({ range, by });

@@ -2,11 +2,16 @@
 import { listedCommits } from '../../app/results/listedCommits.js';
 import { showId } from '../../core/model/ids.js';
 import { commitsOfChange, includes } from '../../repo/history/api.js';
-import { momentOfCommit, type CommitMoment } from '../../repo/past/api.js';
+import { momentOfCommit, momentWithAll, type CommitMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { WatchedCommit } from './changes.js';
 import type { DueRun } from './verdict.js';
 import { SHORT_ID_CHARS } from '../../tree/history/undoMessage.js';
+import { idOfMoment } from '../../app/results/revisionId.js';
+import { approvedState } from './progress.js';
+import type { LoadedTrigger } from '../client/triggerFile.js';
+import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
+import type { UserText } from '../../core/phrase.js';
 
 type Ref = WatchedCommit['ref'];
 
@@ -34,10 +39,30 @@ export function headsAmong(replica: Replica, commits: readonly WatchedCommit[]):
     const isIn = ({ frontier, strongIndex }: CommitMoment): boolean =>
       typeof ref === 'number' ? ref <= strongIndex : includes(frontier, ref);
     if (heads.values().some(isIn)) continue;
-    heads.set(
-      ref,
-      momentOfCommit(replica, typeof ref === 'number' ? replica.strong.history.commit(ref) : ref),
-    );
+    heads.set(ref, momentOfWatched(replica, ref));
   }
   return [...new Set(heads.keys().map((ref) => shortIdOf(replica, ref)))];
+}
+
+/** The command that shows all that an approval of these commits would add at the trigger's paths. */
+export function diffSinceApproval(
+  replica: Replica,
+  found: LoadedTrigger,
+  commits: readonly WatchedCommit[],
+): UserText {
+  const { moment: approved } = approvedState(replica, found);
+  const added = commits.map(({ ref }) => momentOfWatched(replica, ref));
+  const ids = [approved, momentWithAll(replica, [approved, ...added])].map(
+    (moment) => idOfMoment(replica, moment, SHORT_ID_CHARS) ?? 'HEAD',
+  );
+  const paths = found.job.trigger.paths.filter((path) => path !== '').map(workspacePath);
+  // A file that was moved to the paths must show with its content.
+  return wn('diff', { 'no-renames': true }, [...ids.map(asTyped), ...paths]);
+}
+
+function momentOfWatched(replica: Replica, ref: Ref): CommitMoment {
+  return momentOfCommit(
+    replica,
+    typeof ref === 'number' ? replica.strong.history.commit(ref) : ref,
+  );
 }

@@ -12,7 +12,7 @@ import { shownJob } from '../client/findByName.js';
 import { entryAuthorHadExecuteRight, submitterOf, type LoadedJob } from '../client/load.js';
 import { isFinished, type JobState } from '../model/job.js';
 import { triggerWaitText } from '../model/scheduling.js';
-import { headsAmong, shortIdOf } from './revisions.js';
+import { diffSinceApproval, headsAmong, shortIdOf } from './revisions.js';
 import { isUnderWay, judgeTrigger, lastRunOf, type TriggerVerdict } from './verdict.js';
 import { capsInForce } from '../../app/rights/chains.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
@@ -71,8 +71,14 @@ export async function triggerStatus(
   )
     return saying(noWorker);
   switch (verdict.is) {
-    case 'idle':
-      return saying(`the next run waits ${triggerWaitText(trigger)}`);
+    case 'idle': {
+      const gone = trigger.paths.filter((path) => path !== '' && replica.view.entry(path) === null);
+      const waits = `the next run waits ${triggerWaitText(trigger)}`;
+      if (gone.length === 0) return saying(waits);
+      return saying(
+        say`${waits}, but nothing is at ${firstFew(gone)} any more; to watch other paths, submit it again after: ${wn('job cancel', [name])}`,
+      );
+    }
     case 'unknown':
       return saying(say`${verdict.why}; to fetch what is missing: ${wn('sync')}`);
     case 'conflict': {
@@ -90,7 +96,7 @@ export async function triggerStatus(
       const what = `${countWithNoun(unapproved.length, 'commit')} by ${firstFew([...authors])}`;
       const [head, ...more] = headsAmong(replica, verdict.commits);
       const approve = wn('job approve', [name, head!, ...more]);
-      const how = say`to read ${unapproved.length === 1 ? 'it' : 'the first'}: ${wn('show', [unapproved[0]!])}; to approve, with the right execute: ${approve}`;
+      const how = say`to read the changes: ${diffSinceApproval(replica, found, verdict.commits)}; to approve, with the right execute: ${approve}`;
       return { ...saying(say`the next run waits for an approval of ${what}; ${how}`), unapproved };
     }
     case 'due': {

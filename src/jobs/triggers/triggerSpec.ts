@@ -3,7 +3,7 @@ import type { Value } from '../../core/encoding/value.js';
 import { WnError } from '../../core/errors.js';
 import { TRIGGER_KEY } from '../../core/model/jobFiles.js';
 import type { Replica } from '../../repo/replica.js';
-import { describeMoment } from '../../repo/tags/api.js';
+import { describeMoment, type StoredMoment } from '../../repo/tags/api.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { TIME_OF_DAY } from '../client/parseSpec.js';
 import { encodeStoredState } from '../client/storedState.js';
@@ -11,19 +11,23 @@ import { givenSettings, type JobSpecValue, type JobSubmitFlags } from '../client
 import { JOBS_FOLDER } from '../model/job.js';
 import { localTimeZone } from './daily.js';
 import { presentMoment } from './verdict.js';
+import { findJob } from '../client/load.js';
+import { isTrigger } from '../client/triggerFile.js';
+import { approvedState } from './progress.js';
 
 export interface TriggerOptions {
+  readonly name: string | undefined;
   readonly paths: readonly string[];
   readonly output: readonly string[];
   readonly daily: string | undefined;
   readonly trustsWriters: boolean;
 }
 
-/** Approves the present state, so call it before anything fetches commits. Throws `usage`. */
+/** Call it before anything fetches commits, since it may approve the present state. Throws `usage`. */
 export function triggerJobSpec(
   replica: Replica,
   command: readonly string[],
-  { paths, output, daily, trustsWriters }: TriggerOptions,
+  { name, paths, output, daily, trustsWriters }: TriggerOptions,
   flags: JobSubmitFlags,
 ): JobSpecValue {
   const safe = 'nothing was submitted';
@@ -48,6 +52,15 @@ export function triggerJobSpec(
     ['on', [...new Set(paths)]],
     ...Object.entries(optional).filter(([, value]) => value !== false),
     ...givenSettings(replica, flags),
-    ['state', encodeStoredState(describeMoment(replica, presentMoment(replica)))],
+    ['state', encodeStoredState(approvedAtStart(replica, name))],
   ]);
+}
+
+/** A new command for an old name must not approve the commits that have waited for the old one. */
+function approvedAtStart(replica: Replica, name: string | undefined): StoredMoment {
+  const former = name === undefined ? null : findJob(replica, name);
+  const isGuarded = isTrigger(former) && !former.job.trigger.trustsWriters;
+  return isGuarded
+    ? approvedState(replica, former).stored
+    : describeMoment(replica, presentMoment(replica));
 }

@@ -23,6 +23,7 @@ import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { saltOfOutputs } from '../builds/builds.js';
 import type { HeldPath } from '../../tree/paths/holds.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 export interface OutputFile extends ModuleOutputFile {
   /** The file that the module got at this path, if it got one. */
@@ -84,11 +85,13 @@ export async function commitOutputFiles(
   const { replica } = repository;
   const submitter = submitterOf(replica, found.node);
   const freed = new Set([...removals.files, ...removals.folders]);
+  const omitted = new OmittedFolders(replica);
   for (const output of outputs) {
     const { path } = output;
     const refusal = whyForbiddenPath(path) ?? whyNoRightTo(replica, submitter, path);
     if (refusal !== null) throw notKept(path, refusal);
     const why =
+      (omitted.has({ path, type: 'file' }) ? 'its worker’s copy leaves that folder out' : null) ??
       whyNoPlaceForFile(repository, path, freed) ??
       (freed.has(path) ? null : whyWorkWouldBeLost(repository, output, found.job.submittedMs));
     if (why !== null) throw new NoPlaceError(why, path);

@@ -107,6 +107,11 @@ class DiskStorage implements NodeStorage {
     return this.#folders.stat(path)?.mtimeMs ?? null;
   }
 
+  hasOtherName(path: Path): boolean {
+    this.#folders.locate(path);
+    return (this.#folders.stat(path)?.nlink ?? 0) > 1;
+  }
+
   stampOf(path: Path): string {
     this.#folders.locate(path);
     const stat = this.#folders.stat(path);

@@ -23,3 +23,5 @@ export {
   type ChunkRequest,
   type WantedOldChunk,
 } from './wanted.js';
+export { storedForms } from './storedForms.js';
+export type { CheckedChunk } from './transfer.js';

@@ -24,7 +24,12 @@ import {
 } from './packs.js';
 import type { Chunk } from '../history/transfer.js';
 import { hex, record, uint, type Codec } from '../../core/encoding/codec.js';
-import { CHUNK_BYTES_MAX, CHUNK_BYTES_MIN, WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
+import {
+  CHUNK_BYTES_MAX,
+  CHUNK_BYTES_MIN,
+  LARGE_FILE_BYTES,
+  WORKDIR_FILE_BYTES_MAX,
+} from '../../core/limits.js';
 import {
   CHUNK_HASHES,
   chunkOf,
@@ -40,6 +45,7 @@ import { VersionEncoder } from './versionEncoder.js';
 import { ITEMS_PER_STEP, NO_PROGRESS, type ProgressPort } from '../../core/progress.js';
 import { DAMAGE_HINT } from '../log/records.js';
 import { checkRoom, hasRoomFor } from '../../core/model/room.js';
+import { RecentCache } from '../../core/collections.js';
 
 export interface BlobRef {
   readonly size: number;
@@ -102,6 +108,8 @@ interface BlobPorts extends ChunkPorts {
 export class Blobs extends ChunkStore {
   private sharedPacks: PackWriter<WrittenChunks> | null = null;
   readonly pins: ChunkPins;
+  /** One conflict of two exports reads each of them in several steps. */
+  private readonly loaded = new RecentCache<string, WeakRef<Uint8Array>>(4);
 
   constructor(
     protected override readonly ports: BlobPorts,
@@ -360,7 +368,11 @@ export class Blobs extends ChunkStore {
    */
   load(ref: BlobRef): Uint8Array | null {
     const complete = this.chunksOf(ref)?.every((chunk) => this.holds(chunk)) ?? false;
-    return complete ? Buffer.concat([...this.pieces(ref)]) : null;
+    if (!complete) return null;
+    const known = this.loaded.get(ref.hash)?.deref();
+    const bytes = known ?? Buffer.concat([...this.pieces(ref)]);
+    if (ref.size > LARGE_FILE_BYTES) this.loaded.set(ref.hash, new WeakRef(bytes));
+    return bytes;
   }
 
   /**

@@ -18,6 +18,8 @@ import { formOn } from '../blobs/versionEncoder.js';
 
 /** About 4 MB, before compression. */
 const CHUNKS_PER_PACK = 32;
+/** For a disk that is nearly full. */
+const CHUNKS_PER_SMALL_PACK = 2;
 
 type IsChosen = (hash: string) => boolean;
 
@@ -52,7 +54,14 @@ export async function dropChosenChunks(
     await forgetLostChunks(replica, mayGo);
     blobs.forgetBases();
     if (dependents.length === 0) return Math.max(0, freed);
-    freed -= await storeWithoutBases(replica, dependents, progress);
+    const bytes = dependents.reduce((sum, { form }) => sum + form!.size, 0);
+    const isTight = (ports.room?.read().largeBytes ?? Infinity) < bytes;
+    // Otherwise the new forms would fill the disk before any pack of their bases could go.
+    for (const file of isTight ? filesOf(replica, neededBases) : [])
+      if (hashesIn(replica, file).length > CHUNKS_PER_SMALL_PACK)
+        await splitPack(replica, file, mayGo);
+    const perPack = isTight ? CHUNKS_PER_SMALL_PACK : CHUNKS_PER_PACK;
+    freed -= await storeWithoutBases(replica, dependents, perPack, progress);
   }
 }
 
@@ -96,6 +105,7 @@ function forgetDeltas(replica: Replica, isChosen: IsChosen): void {
 async function storeWithoutBases(
   replica: Replica,
   deltas: readonly PackedChunk[],
+  chunksPerPack: number,
   progress: ProgressPort,
 ): Promise<number> {
   const { blobs, ports, tables } = replica;
@@ -122,9 +132,7 @@ async function storeWithoutBases(
     return (packed[0] && (await ports.storage.size(packed[0].file))) ?? 0;
   };
   let [written, done] = [0, 0];
-  for (const some of firstOfEachChainFirst(starts).flatMap((all) =>
-    slicesOf(all, CHUNKS_PER_PACK),
-  )) {
+  for (const some of firstOfEachChainFirst(starts).flatMap((all) => slicesOf(all, chunksPerPack))) {
     await progress.step('freeing', done, deltas.length);
     const bytes = await (done === 0 ? storeSome(some) : storeSome(some).catch(nullOn('disk_full')));
     if (bytes === null) break;
@@ -173,7 +181,8 @@ async function dropFromFiles(
   await dropWholeFiles(replica, whole);
   for (const [at, file] of partly.entries()) {
     await progress.step('freeing', at, partly.length);
-    freed += await rewritePack(replica, file, isChosen);
+    const rewritten = await rewritePack(replica, file, isChosen).catch(nullOn('disk_full'));
+    freed += rewritten ?? (await splitPack(replica, file, isChosen));
   }
   return freed;
 }
@@ -218,26 +227,55 @@ async function dropWholeFiles(replica: Replica, files: readonly Path[]): Promise
   indexCopy.noteOutdated();
 }
 
+function filesOf({ tables }: Replica, hashes: Iterable<string>): ReadonlySet<Path> {
+  return new Set([...hashes].flatMap((hash) => findPackedChunk(tables, hash)?.file ?? []));
+}
+
 /** Removes a pack only after its other chunks are in a new pack and in the index. */
 async function rewritePack(replica: Replica, file: Path, isChosen: IsChosen): Promise<number> {
+  const { storage } = replica.ports;
+  const bytes = (await storage.size(file)) ?? 0;
+  const written = await moveOut(replica, readPackTable(storage, file) ?? [], isChosen);
+  await storage.remove(file);
+  return bytes - written;
+}
+
+/** Like `rewritePack`, into small packs. It cuts each off the file's end, so it needs room for only one. */
+async function splitPack(replica: Replica, file: Path, isChosen: IsChosen): Promise<number> {
+  const { storage } = replica.ports;
+  // A dry run shares the files of the real copy.
+  const mayCut = storage.hasOtherName?.(file) !== true;
+  let freed = (await storage.size(file)) ?? 0;
+  const slices = slicesOf(readPackTable(storage, file) ?? [], CHUNKS_PER_SMALL_PACK);
+  for (const last of slices.toReversed()) {
+    freed -= await moveOut(replica, last, isChosen);
+    if (mayCut) await storage.truncate(file, last[0]!.offset);
+  }
+  await storage.remove(file);
+  return freed;
+}
+
+/** Takes these chunks of one pack out of the index, or puts them into a new pack. Returns its size. */
+async function moveOut(
+  replica: Replica,
+  chunks: readonly PackedChunk[],
+  isChosen: IsChosen,
+): Promise<number> {
   const { blobs, tables } = replica;
   const { storage } = replica.ports;
-  const table = readPackTable(storage, file) ?? [];
-  const needed = table.filter(({ hash }) => !isChosen(hash) && !isDuplicate(replica, hash, file));
-  const kept = needed.flatMap((packed) => {
-    const bytes = readPackRange(storage, packed);
-    return bytes === null ? [] : [{ hash: packed.hash, bytes, isForm: packed.form !== undefined }];
+  const kept = chunks.flatMap((chunk) => {
+    const { hash, file, form } = chunk;
+    const bytes =
+      isChosen(hash) || isDuplicate(replica, hash, file) ? null : readPackRange(storage, chunk);
+    return bytes === null ? [] : [{ hash, bytes, isForm: form !== undefined }];
   });
   const packed = await blobs.writePack(kept);
-  const sizeOf = async (path?: Path): Promise<number> => (path && (await storage.size(path))) || 0;
-  const freed = (await sizeOf(file)) - (await sizeOf(packed[0]?.file));
-  blobs.chains.move(packed, file);
+  blobs.chains.move(packed, chunks[0]?.file ?? '');
   for (const { hash } of packed) if (blobs.holds(hash)) replica.wanted.arrived(hash);
-  for (const { hash } of table) if (isChosen(hash)) tables.remove(key.packed(hash));
+  for (const { hash } of chunks) if (isChosen(hash)) tables.remove(key.packed(hash));
   await replica.flush(null);
-  await storage.remove(file);
   replica.indexCopy.noteOutdated();
-  return freed;
+  return (packed[0] && (await storage.size(packed[0].file))) ?? 0;
 }
 
 /** A chosen chunk whose own file was lost earlier is no longer missed. */

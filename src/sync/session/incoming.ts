@@ -29,6 +29,7 @@ import { FEW_CHUNKS, type ChunkShare } from './chunkReservations.js';
 import { OPEN_WANTS_MAX } from './chunkQueue.js';
 import type { RoomNotices } from './roomNotices.js';
 import { DeltaRetries, type ChunkWant } from './deltaRetries.js';
+import { RepeatedWants } from './repeatedWants.js';
 
 export interface IncomingConfig {
   readonly store: Pick<
@@ -69,6 +70,7 @@ export class IncomingStream {
   private readonly asked = new Set<string>();
   private readonly absent = new Set<string>();
   private readonly retries: DeltaRetries;
+  private readonly repeats = new RepeatedWants();
   /** Bytes that the peer may still send, and the total that it may have in flight. */
   private window = SYNC_CREDIT_BYTES;
   private credit = SYNC_CREDIT_BYTES;
@@ -161,6 +163,7 @@ export class IncomingStream {
     if (!this.asked.delete(blob.hash)) throw new WnError('invalid', 'a blob that nobody asked for');
     if (blob.bytes === null) {
       this.absent.add(blob.hash);
+      this.repeats.forget();
       this.config.share?.release(blob.hash);
       this.owed += bytes;
       return;
@@ -396,6 +399,7 @@ export class IncomingStream {
   private ask(want: ChunkWant): readonly SyncEffect[] {
     const { hashes, bases } = want;
     if (hashes.length === 0) return [];
+    this.repeats.note(want);
     this.retries.noteAsked(want);
     for (const hash of hashes) this.asked.add(hash);
     if (hashes.length > FEW_CHUNKS) this.config.share?.reserve(hashes);

@@ -30,6 +30,7 @@ import { strongBodyOf } from '../text/renderFile.js';
 import { withFirstAuthors } from './reopenedWrites.js';
 import { editsOfReplaced } from './replacedEdits.js';
 import { losingMoves, conflictingDeletes } from './treeConflicts.js';
+import { readConflictTally } from './conflictTally.js';
 
 export type Conflict = { readonly node: NodeId; readonly path: string } & (
   | {
@@ -65,7 +66,7 @@ export type Conflict = { readonly node: NodeId; readonly path: string } & (
 );
 
 export function countConflicts(replica: Replica): number {
-  return listConflicts(replica).length;
+  return readConflictTally(replica)?.count ?? listConflicts(replica).length;
 }
 
 /** Conflicts at or below the given paths, sorted by path. */

@@ -53,6 +53,8 @@ export interface FileComparison {
   readonly diff: FileDiff;
   readonly before: ComparedFile | null;
   readonly after: ComparedFile | null;
+  /** Set for the delete that stands for a move. It doesn't add up with the worknode's other changes. */
+  readonly isHalfOfMove?: true;
 }
 
 /** Null if nothing differs. A missing side is null. */

@@ -110,7 +110,8 @@ export function isSmallEdit(before: Uint8Array | null, after: Uint8Array | null)
 function versionOf(bytes: Uint8Array): Version | null {
   const encoding = encodingOf(bytes);
   if (encoding === null) return null;
-  const decoded = decodeText(utf8(decodeWith(labelOf(encoding), bytes)!));
+  const isUtf8 = encoding === 'ascii' || encoding === 'utf-8';
+  const decoded = decodeText(isUtf8 ? bytes : utf8(decodeWith(labelOf(encoding), bytes)!));
   return decoded.ok ? { ...decoded, encoding } : null;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Crosses commits, syncs, purges, `wn gc`, kills, full disks and flipped bits on three copies. Ann and
+ * Crosses commits, syncs, purges, `wn gc`, backups, kills, full disks and flipped bits on three copies. Ann and
  * Ben sync over an anchor. The third copy is only a folder remote, so it keeps the raw chunks of 0.9.0.
  */
 import assert from 'node:assert/strict';
@@ -39,7 +39,9 @@ class Team {
     this.#random = new Seeded(seed);
   }
 
-  async step(kind: 'commit' | 'sync' | 'gc' | 'kill' | 'fill' | 'flip' | 'purge'): Promise<void> {
+  async step(
+    kind: 'commit' | 'sync' | 'gc' | 'drop' | 'backup' | 'kill' | 'fill' | 'flip' | 'purge',
+  ): Promise<void> {
     this.done.add(kind);
     await this[kind](this.#random.pick(this.machines));
   }
@@ -63,6 +65,28 @@ class Team {
 
   async gc(machine: SimMachine): Promise<void> {
     await machine.ok('gc', ...(this.#random.bool() ? ['--old-versions', '0s'] : []));
+  }
+
+  /** The second time asks about deltas whose bases the first has dropped. */
+  async drop(machine: SimMachine): Promise<void> {
+    for (let round = 0; round < 2; round++) {
+      await this.commit(machine);
+      await this.sync(machine);
+      await machine.ok('gc', '--old-versions', '0s');
+    }
+  }
+
+  async backup(machine: SimMachine): Promise<void> {
+    await this.#syncAll();
+    const restored = this.world.machine(`restored-${this.#names++}`);
+    const file = join(this.world.root, `${restored.name}.backup`);
+    await machine.ok('backup', file);
+    await restored.ok('restore-backup', file, '.');
+    // Without remotes, all versions must come from the backup.
+    for (const { name } of restored.remotes) await restored.run('remote', 'remove', name);
+    await this.#checkVersionsAt(restored);
+    // A later purge must find its words nowhere.
+    for (const path of [file, restored.folder]) fs.rmSync(path, { recursive: true });
   }
 
   async kill(machine: SimMachine): Promise<void> {
@@ -113,17 +137,22 @@ class Team {
     for (const machine of [...this.machines, this.machines[0]]) await machine.ok('sync');
   }
 
+  async #checkVersionsAt(machine: SimMachine): Promise<void> {
+    for (const [at, { commit, path, bytes }] of this.versions.entries()) {
+      const to = join(this.world.root, `restored-${machine.name}-${at}`);
+      await machine.ok('restore', path, '--at', commit, '--to', to);
+      assert.ok(bytes.equals(fs.readFileSync(join(to, path))), `${path} at ${commit}`);
+      fs.rmSync(to, { recursive: true });
+    }
+    await machine.ok('fsck', '--full');
+  }
+
   async check(): Promise<void> {
     await this.#syncAll();
     assert.doesNotMatch(fs.readFileSync(join(this.drive, '.wn/format'), 'utf8'), /packs chunks/);
     for (const machine of this.machines) {
       assert.match(machine.read('.wn/format'), /packs chunks/);
-      for (const [at, { commit, path, bytes }] of this.versions.entries()) {
-        const to = join(this.world.root, `restored-${machine.name}-${at}`);
-        await machine.ok('restore', path, '--at', commit, '--to', to);
-        assert.ok(bytes.equals(fs.readFileSync(join(to, path))), `${path} at ${commit}`);
-      }
-      await machine.ok('fsck', '--full');
+      await this.#checkVersionsAt(machine);
     }
     await this.machines[0].ok('-C', this.drive, 'fsck', '--full');
   }
@@ -146,7 +175,18 @@ describe('versions of exports on three copies', function () {
           await ann.run('remote', 'add', 'drive', drive);
           const team = new Team(world, [ann, ben], drive, seed);
           const random = new Seeded(seed + 1);
-          const others = ['sync', 'gc', 'kill', 'sync', 'fill', 'flip', 'kill', 'purge'] as const;
+          const others = [
+            'sync',
+            'gc',
+            'drop',
+            'backup',
+            'kill',
+            'sync',
+            'fill',
+            'flip',
+            'kill',
+            'purge',
+          ] as const;
           for (let step = 0; step < STEPS; step++)
             await team.step(step < 5 || random.bool() ? 'commit' : random.pick(others));
           for (const kind of others) if (!team.done.has(kind)) await team.step(kind);
