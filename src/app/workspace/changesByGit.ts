@@ -34,8 +34,6 @@ interface Checkout {
   readonly location: RepositoryLocation;
   readonly work: WorkCopy;
   readonly state: TreeState;
-  /** Absent if the workspace's data would go with its files. */
-  readonly cleaned?: CleanedTasks | undefined;
 }
 
 /** Something that a task has, and that a version of its file lacks. */
@@ -45,10 +43,12 @@ interface Loss {
   readonly sinceMs: number;
 }
 
+/** `cleaned` is absent if the workspace's data would go with its files. */
 export function withoutChangesByGit(
   checkout: Checkout,
   found: ScanResult,
   { moved }: DetectedMoves,
+  cleaned?: CleanedTasks,
 ): ScanResult {
   const { state, work } = checkout;
   const isTask = ({ node, path }: TreeEntry): boolean =>
@@ -58,7 +58,7 @@ export function withoutChangesByGit(
   const deleted = found.vanished.filter((entry) => !sources.has(entry.path) && isTask(entry));
   const left = [
     ...revertedTasks(checkout, edited.filter(isTask)),
-    ...removedTasks(checkout, deleted),
+    ...removedTasks(checkout, deleted, cleaned),
   ];
   // A task's folder has to stay with it.
   const kept = new Set(left.flatMap(({ path }) => [...foldersAbove(path), path]));
@@ -116,8 +116,9 @@ const PUT_AWAY = ['refs/stash', 'refs/stash^3', 'ORIG_HEAD'];
 
 /** A missing file that Git's index or newest commit still has was deleted by the user. */
 function removedTasks(
-  { location, work, state, cleaned }: Checkout,
+  { location, work, state }: Checkout,
   tasks: readonly TreeEntry[],
+  cleaned: CleanedTasks | undefined,
 ): readonly HeldPath[] {
   if (tasks.length === 0) return [];
   const listed = (...args: readonly string[]): readonly string[] =>

@@ -375,10 +375,8 @@ export function repositoryFromReplica(
     guard: (state, scanned, moves) => {
       const marked = work instanceof MarkedCopy ? work : undefined;
       const all = marked?.withoutRemovedFiles(scanned, moves) ?? scanned;
-      const checkout = { location, work, state, cleaned: marked?.cleaned };
-      const found = gitWorkTreeRoot(location.root)
-        ? withoutChangesByGit(checkout, all, moves)
-        : all;
+      const inGit = gitWorkTreeRoot(location.root) && { location, work, state };
+      const found = inGit ? withoutChangesByGit(inGit, all, moves, marked?.cleaned) : all;
       return repository.extraGuard?.(state, found, moves) ?? found;
     },
     hooks: workCopyHooks(context, { location, replica }, replica, () => repository.arrivals),
