@@ -43,6 +43,6 @@ describe('a stored backup', function () {
     const lines = readFileSync(join(desk.root, 'seed.sql'), 'utf8').split('\n');
     const changed = lines.flatMap((line, at) => (line.startsWith('put') ? at + 1 : []));
     assert.deepEqual([lines.length - 1, changed], [210_000, [1, 210_000]]);
-    assert.equal((await desk.json(['conflicts'])).total, 1);
+    assert.equal((await desk.json(['conflicts'])).result.total, 1);
   });
 });
