@@ -11,6 +11,7 @@
  * | GET cards/ID                  |                        | Card                   |
  * | POST cards/ID                 | CardEdit               | SavedCard              |
  * | GET cards/ID/authors          |                        | AuthoredPassage[]      |
+ * | GET cards/ID/changes?after=…  |                        | HistoryPage            |
  * | GET cards/ID/versions/COMMIT  |                        | EarlierVersion         |
  * | POST cards/ID/undo            | {commit}               | UndoResult             |
  * | POST cards/ID/delete          | {confirmed?}           | DeleteCardResult       |

@@ -41,6 +41,7 @@ import type * as api from './api.js';
 import { loadDeletedFiles, restoreDeletedFile } from './cards/deleted.js';
 import { nonEmpty } from '../core/collections.js';
 import type { Warn } from '../app/claims/findCurrent.js';
+import { withUnwrittenWarning } from './cards/unwritten.js';
 
 export interface RouteRequest {
   /** The segments of the path that matched the route's first and second `*`. */
@@ -52,14 +53,22 @@ export interface RouteRequest {
   readonly content?: AsyncIterable<Buffer>;
 }
 
-type Route = (session: BoardSession, request: RouteRequest) => Promise<unknown>;
+type Route<Result = unknown> = (session: BoardSession, request: RouteRequest) => Promise<Result>;
 
 const ROUTES: Readonly<Record<string, Route>> = {
   'GET workspace': workspace,
   'GET cards': board,
-  'POST cards': newCard,
+  'POST cards': fileRoute(newCard),
   'GET cards/*': (session, { id }) => card(session, id),
-  'POST cards/*': edit,
+  'POST cards/*': fileRoute(edit),
+  'GET cards/*/changes': ({ live, repository }, { id, query }) =>
+    live.read(() =>
+      loadHistory(
+        repository.replica,
+        cardFileById(repository, id),
+        query.get('after') ?? undefined,
+      ),
+    ),
   'GET cards/*/authors': async ({ live, repository, context }, { id }) => {
     const now = await resolveRevision(repository.replica, '@', context.clock.wallMs());
     return live.read(() => loadAuthors(repository.replica, cardFileById(repository, id), now));
@@ -68,17 +77,18 @@ const ROUTES: Readonly<Record<string, Route>> = {
     const moment = await resolveRevision(repository.replica, commit, context.clock.wallMs());
     return live.read(() => loadVersion(repository.replica, parseFileId(id), moment));
   },
-  'POST cards/*/undo': undo,
-  'POST cards/*/delete': (session, { id, body }) =>
+  'POST cards/*/undo': fileRoute(undo),
+  'POST cards/*/delete': fileRoute((session, { id, body }) =>
     deleteCard(session, id, expectObject(body)['confirmed'] === true),
+  ),
   'GET cards/*/files': async (session, { id, query }): Promise<api.UndoableResult> => ({
     commit: await checkAttachment(session, id, expectAttachment(query)),
   }),
-  'POST cards/*/files': async (session, { id, query, content }) => {
+  'POST cards/*/files': fileRoute(async (session, { id, query, content }) => {
     if (content === undefined) throw malformed('file');
     const saved = await addAttachment(session, id, expectAttachment(query), content);
     return { ...(await card(session, id)), ...saved };
-  },
+  }),
   'POST cards/*/links': links,
   'POST cards/*/conflicts': async (session, request) => {
     const { commit } = await resolve(session, request);
@@ -109,14 +119,14 @@ const ROUTES: Readonly<Record<string, Route>> = {
     const ref = await findOrdinaryCommit(replica, commit);
     return live.read(() => loadDifferences(replica, ref, parseFileId(innerId)));
   },
-  'POST changes/*/undo': (session, { id: commit, body }) => {
+  'POST changes/*/undo': fileRoute((session, { id: commit, body }) => {
     const files = Number(expectObject(body)['files'] ?? 1);
     return session.commitRevival(() => undoChange(session.repository, commit, { files }));
-  },
+  }),
   'GET deleted': ({ live, repository }) => live.read(() => loadDeletedFiles(repository.replica)),
-  'POST deleted/*/restore': (session, { id }) => restoreDeletedFile(session, id),
+  'POST deleted/*/restore': fileRoute((session, { id }) => restoreDeletedFile(session, id)),
   'GET conflicts': (session) => session.live.read(() => loadConflicts(session)),
-  'POST conflicts/*': resolve,
+  'POST conflicts/*': fileRoute(resolve),
   'GET work': work,
   'GET jobs/*/steps': ({ group }, { id: name }) => loadJobSteps(group, name),
   'GET jobs/*/log': ({ live, repository }, { id: name, query }) =>
@@ -159,6 +169,11 @@ const ROUTES: Readonly<Record<string, Route>> = {
 
 /** Like their commands, these routes change no file, and so work even if WN_TOKEN's claim is over. */
 const WITHOUT_CLAIM_CHECK = /^GET |^POST (copy|people|pairing|cards\/\*\/(links|claim|release))/;
+
+/** Builds a route that changes files, and warns if one of them is unchanged on the disk. */
+function fileRoute(change: Route<Parameters<typeof withUnwrittenWarning>[1]>): Route {
+  return async (session, request) => withUnwrittenWarning(session, await change(session, request));
+}
 
 /** Builds a route that runs `change` through the consensus group, then responds with `show`. */
 function groupRoute(

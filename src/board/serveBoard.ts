@@ -16,15 +16,22 @@ import { pushUnsentCommits } from '../app/remotes/catchUp.js';
 import type { GrantEnd } from '../app/results/grantEnd.js';
 import { planDelegation, type DelegationOptions } from '../app/rights/delegation.js';
 import type { Context } from '../app/workspace/context.js';
-import { deviceKey, openCurrentRepository, type Repository } from '../app/workspace/repository.js';
+import { deviceKey, openCurrentRepository } from '../app/workspace/repository.js';
 import { WnError, messageAndHint } from '../core/errors.js';
 import { BOARD_PORT_MIN, BOARD_PORTS, GROUP_POLL_INTERVAL_MS } from '../core/limits.js';
 import { printText, say, type UserText } from '../core/phrase.js';
 import { interfaceAddresses, INTERFACES_HIDDEN } from '../node/net/interfaces.js';
 import { issueGuestTicket } from './guestAddress.js';
-import { BoardServer, type WorkspaceSite, type TlsCertAndKey } from './server.js';
+import { RunningBoard } from './runningBoard.js';
+import {
+  BoardServer,
+  type BoardListenOptions,
+  type WorkspaceSite,
+  type TlsCertAndKey,
+} from './server.js';
 import { BrowserSessions } from './signIn.js';
 import { wn } from '../core/hints/commandLine.js';
+import { tokenFromFlagOrEnv } from '../app/claims/token.js';
 
 const LOOPBACK = '127.0.0.1';
 /** The time for sending the last changes after Ctrl-C. */
@@ -32,7 +39,7 @@ const LAST_PUSH_MS = 1_000;
 const TRIM_MEMORY_MS = 5_000;
 
 export interface ServeBoardOptions {
-  /** Null for the usual port, or a free one if that is taken. */
+  /** Null for the board that runs already, else the usual port, or a free one if that is taken. */
   readonly port: number | null;
   readonly phone: PhoneAccessOptions | null;
 }
@@ -51,6 +58,8 @@ export interface BoardSignInUrls {
   readonly phone?: string;
   /** The end of the right that the phone or the browser gets. Absent if none does. */
   readonly end?: GrantEnd;
+  /** True if another process serves the board, and this one ends. */
+  readonly isOfOther?: boolean;
 }
 
 export async function serveBoard(
@@ -60,29 +69,51 @@ export async function serveBoard(
   warn: (text: UserText) => Promise<void>,
 ): Promise<void> {
   const repository = await openCurrentRepository(context);
+  const { replica, location } = repository;
+  const { seed } = await deviceKey(context, location);
+  const { path, port: usual } = stableAddress(seed, replica.ws);
+  using running = new RunningBoard(replica.ports.storage, context.clock, seed);
+  // A board under a claim makes its changes under that claim, so it can't stand in for another.
+  const isUnderClaim = tokenFromFlagOrEnv(context, repository, undefined) !== undefined;
+  const other = isUnderClaim ? null : await running.findOther();
+  if (other !== null && port === null && phone === null)
+    return ready({ address: `${other.origin}${path}?key=${other.key}`, isOfOther: true });
+
   const live = new LiveWorkspace(context, repository);
   const own = new BoardSession(live, new EventFeed(live), new FileCatalog(live));
   own.pairing = new BoardPairing(live, () => own.news.publish({ people: true }));
   const guests = new GuestSessions(live, own.news, own.catalog, own.group.decider);
-  const { path, port: usual } = await stableAddress(context, repository);
-  const signIn = new BrowserSessions<BoardSession>(context.clock, path);
+  const enterAsOwn = (): Promise<BoardSession> => Promise.resolve(own);
+  const signIn = new BrowserSessions<BoardSession>(context.clock, path, (key) =>
+    running.accepts(key) ? enterAsOwn : null,
+  );
   const siteAt = (asked: string): Promise<WorkspaceSite | null> =>
     Promise.resolve(asked.startsWith(path) ? { path, signIn } : null);
   const board = new BoardServer({ clock: context.clock, siteAt });
+  const listen = async (place: BoardListenOptions, tls?: TlsCertAndKey | null): Promise<string> => {
+    const origin = await board.listen(place, tls);
+    const [wanted] = place.ports;
+    if (place.ports.length > 1 && Number(new URL(origin).port) !== wanted)
+      await warn(
+        `port ${wanted} is taken, so this board uses another; changes that still wait in a browser need port ${wanted}, so end the program that has it, and start the board again`,
+      );
+    return origin;
+  };
   try {
     const ports = port === null ? [usual, 0] : [port];
     const advice = 'give a free port: --port N';
-    const here = await board.listen({ host: LOOPBACK, ports, advice });
-    const address = `${here}${path}?key=${signIn.makeKey(() => Promise.resolve(own))}`;
+    const here = await listen({ host: LOOPBACK, ports, advice });
+    await running.announce(here);
+    const address = `${here}${path}?key=${signIn.makeKey(enterAsOwn)}`;
     if (phone === null) await ready({ address });
     else {
       const options = { ...phone, path: phone.path === null ? null : repository.path(phone.path) };
       const { end } = planDelegation(repository.replica, options);
       for (const [session, guest] of await guests.enterAll()) signIn.admit(session, guest);
-      const there = await board.listen(
+      const there = await listen(
         {
           host: phone.host ?? localAddress(),
-          ports: [Number(new URL(here).port || 80) + 1, 0],
+          ports: [(port ?? usual) + 1, 0],
           advice: 'give a name or address of this machine: --host HOST',
         },
         phone.tls,
@@ -143,12 +174,11 @@ async function keepCurrent(
  * browsers store drafts by address. The path is secret, so that the browser doesn't send the
  * session cookie to other programs on this machine.
  */
-async function stableAddress(
-  context: Context,
-  { location, replica }: Repository,
-): Promise<{ readonly path: string; readonly port: number }> {
-  const { seed } = await deviceKey(context, location);
-  const hash = createHmac('sha256', seed).update(`wn board ${replica.ws}`).digest();
+function stableAddress(
+  seed: Uint8Array,
+  workspace: string,
+): { readonly path: string; readonly port: number } {
+  const hash = createHmac('sha256', seed).update(`wn board ${workspace}`).digest();
   const port = BOARD_PORT_MIN + (hash.readUInt32BE(0) % BOARD_PORTS);
   return { path: `/${hash.toString('hex', 4, 12)}/`, port };
 }

@@ -21,7 +21,8 @@ export default class Board extends ServerCommand<typeof Board> {
   static override readonly purpose = 'tasks';
   static override readonly description =
     'Opens a page with the workspace’s tasks as cards, its notes, history, jobs and devices. It ' +
-    'works without the internet, until you press Ctrl-C. The printed address signs in one browser.' +
+    'works without the internet, until you press Ctrl-C. The printed address signs in one browser. ' +
+    'If the board runs already, wn prints a new address of that board, and ends.' +
     '\n\n' +
     'A card is a Markdown file with the field status, or of a type for which wn.yaml declares it. ' +
     'What you change on the board is in the file at once. While the board runs, wn also commits ' +
@@ -99,7 +100,9 @@ export default class Board extends ServerCommand<typeof Board> {
     const context = await withoutForeignToken(this.context);
     const ready = async (urls: BoardSignInUrls): Promise<void> => {
       if (styleFor(this.context).isPlain && !context.json)
-        await this.notice('The board runs until you press Ctrl-C. Open it in a browser:');
+        await this.notice(
+          `The board runs ${urls.isOfOther ? 'already' : 'until you press Ctrl-C'}. Open it in a browser:`,
+        );
       await this.printAddress(urls);
     };
     await serveBoard(context, wish, ready, this.notice);

@@ -1,6 +1,6 @@
 /** Conformance suite for LocalNetwork. */
 import assert from 'node:assert/strict';
-import type { Announcement, LocalNetwork, ReceivedAnnouncement } from '../../src/core/ports.js';
+import type { Announcement, LocalNetwork, ReceivedAnnouncement } from '../../src/core/lanPorts.js';
 
 export interface LanUnderTest {
   readonly network: LocalNetwork;

@@ -1,7 +1,7 @@
 /** The local network, without a packet in it: what devices announce stays in this process. */
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import type { LocalNetwork, ReceivedAnnouncement } from '../../src/core/ports.js';
+import type { LocalNetwork, ReceivedAnnouncement } from '../../src/core/lanPorts.js';
 import { DONE, expectFollowed } from '../commands/followHints.js';
 import { workspaceOfTwo, type Machine, type Server } from '../commands/machine.js';
 

@@ -128,9 +128,12 @@ describe('a chunk that doesn’t match its hash', () => {
     const { victim, replica } = await setUp();
     victim.files.save('photo.bin', new Seeded(1).bytes(17_000));
     await victim.work.commit({ message: null });
-    await checkBackup(writeBackup(replica));
-    replica.blobs.read = () => Buffer.from('altered');
-    await assert.rejects(checkBackup(writeBackup(replica)), { code: 'damage' });
+    const { deflate } = replica.ports;
+    await checkBackup(writeBackup(replica), deflate);
+    async function* altered() {
+      yield { hash: hashHex('wn/blob/1', Buffer.from('content')), bytes: Buffer.from('altered') };
+    }
+    await assert.rejects(checkBackup(writeBackup(replica, altered()), deflate), { code: 'damage' });
   });
 
   it('is neither stored nor read', async () => {

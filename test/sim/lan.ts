@@ -1,10 +1,6 @@
 /** A local network in memory. Announcements reach all searching devices after a short delay. */
-import type {
-  Announcement,
-  Clock,
-  LocalNetwork,
-  ReceivedAnnouncement,
-} from '../../src/core/ports.js';
+import type { Announcement, LocalNetwork, ReceivedAnnouncement } from '../../src/core/lanPorts.js';
+import type { Clock } from '../../src/core/ports.js';
 
 const DELAY_MS = 5;
 

@@ -58,6 +58,11 @@ export class BoardProcess {
     return Buffer.concat(this.written).toString();
   }
 
+  /** Waits for its exit status. */
+  async ended(): Promise<number | null> {
+    return this.child.exitCode ?? ((await once(this.child, 'exit')) as [number | null])[0];
+  }
+
   /** Ends it as Ctrl-C does. Returns its exit status. */
   async stop(): Promise<number | null> {
     if (this.child.exitCode !== null) return this.child.exitCode;

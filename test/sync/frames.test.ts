@@ -78,6 +78,7 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
   fc.constant({ type: 'ask' as const }),
   fc.constant({ type: 'keeps' as const }),
   fc.constant({ type: 'takesIds' as const }),
+  fc.constant({ type: 'omits' as const }),
   fc.record({ type: fc.constant('holdsIds' as const), ids: bytesOf(12) }),
   fc.record({ type: fc.constant('received' as const), bytes: fc.maxSafeNat() }),
   fc.record({

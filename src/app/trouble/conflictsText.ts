@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { printText, say } from '../../core/phrase.js';
 import { isDataFile } from '../../crdt/merge/data/mergeData.js';
 import { deviceNameOrShortKey, shortTime } from '../results/authorship.js';
 import { inItsLine, type ConflictResult, type LosingValue } from '../results/conflict.js';
@@ -237,39 +237,48 @@ function describeWaiting({ kept, lost, place, hint }: ConflictResult): Descripti
   };
 }
 
+export const TYPED_OVER_TEXT =
+  'Somebody went on typing at this place, so the file keeps what it has. Copy from here what you still need.';
+
 function describeTypedOver(conflict: ConflictResult): Description {
   return {
-    paragraphs: [
-      'Somebody went on typing at this place, so the file keeps what it has. Copy from here what you still need.',
-      ...lostVersions(conflict),
-    ],
+    paragraphs: [TYPED_OVER_TEXT, ...lostVersions(conflict)],
     choices: { keep: 'I have seen it' },
   };
 }
 
-function lostVersions({ kind, path, lost, place }: ConflictResult): readonly string[] {
-  return lost.flatMap((side) => {
+function lostVersions(conflict: ConflictResult): readonly string[] {
+  return lostTexts(conflict, inline).flatMap(({ text, quote }) => [text, block(quote)]);
+}
+
+/** Each version that lost, after a sentence that names its authors. `escape` gets their names. */
+export function lostTexts(
+  { kind, path, lost, place }: ConflictResult,
+  escape: (name: string) => string,
+): readonly { readonly text: string; readonly quote: string }[] {
+  return lost.map((side) => {
     const isWholeFile = kind === 'body' && side.commit !== null && typeof side.value !== 'string';
     const command = elsewhere(
       wn('show', [workspacePath(path)], { at: side.commit?.slice(0, 10), raw: true }),
     );
-    return [
-      `The other version, by ${authors(side)}:`,
-      block(
-        isWholeFile
-          ? say`${valueText(side.value)}; to get them: ${command}`
-          : inItsLine(place, side.value),
-      ),
-    ];
+    return {
+      text: `The other version, by ${authors(side, escape)}:`,
+      quote: isWholeFile
+        ? printText(say`${valueText(side.value)}; to get them: ${command}`)
+        : valueText(inItsLine(place, side.value)),
+    };
   });
 }
 
-function authors(side: LosingValue): string {
-  return [side, ...(side.alsoBy ?? [])].map(author).join(' and ');
+function authors(side: LosingValue, escape = inline): string {
+  return [side, ...(side.alsoBy ?? [])].map((each) => author(each, escape)).join(' and ');
 }
 
-function author({ by, byName, time }: Pick<LosingValue, 'by' | 'byName' | 'time'>): string {
-  return `${inline(deviceNameOrShortKey(by, byName))} (${shortTime(time)})`;
+function author(
+  { by, byName, time }: Pick<LosingValue, 'by' | 'byName' | 'time'>,
+  escape = inline,
+): string {
+  return `${escape(deviceNameOrShortKey(by, byName))} (${shortTime(time)})`;
 }
 
 function valueText(value: unknown): string {

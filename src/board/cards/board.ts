@@ -1,5 +1,5 @@
 /** Sorts files into columns by the value of a field. */
-import { pushTo } from '../../core/collections.js';
+import { nonEmpty, pushTo } from '../../core/collections.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
@@ -18,6 +18,7 @@ import { FieldLinks } from './fieldLinks.js';
 import { isTask, type FileSummary } from './fileSummary.js';
 import { filterCards, type FilterableCard } from './filterCards.js';
 import type { Author, Board, CardSummary, Json } from './types.js';
+import type { ViewEntry } from '../../repo/view.js';
 
 /** Usual statuses in the order of work, for a workspace whose `wn.yaml` doesn't give one. */
 const STAGES =
@@ -32,7 +33,8 @@ export function loadBoard(
 ): Board {
   const schema = repository.work.schemaInForce();
   const { all, board } = layOut(schema, files, by);
-  const cards = new CardReader(repository.replica, schema);
+  const titles = new Map(all.map(({ entry, title }) => [entry.node, title]));
+  const cards = new CardReader(repository.replica, schema, (node) => titles.get(node));
   const filterable = all.map((file) => cards.filterable(file));
   const nowMs = repository.replica.ports.clock.wallMs();
   const { found, ...remarks } = filterCards(filterable, filter, nowMs);
@@ -104,6 +106,8 @@ export class CardReader {
   constructor(
     private readonly replica: Replica,
     readonly schema: Schema,
+    /** For a blocker. Without a title, its name shows. */
+    private readonly titleOf: (node: NodeId) => string | undefined = () => undefined,
   ) {
     this.readiness = new TaskReadiness(replica, schema);
     this.links = new FieldLinks(replica, schema, this.readiness.references);
@@ -146,11 +150,18 @@ export class CardReader {
       ...(urgency !== null && { urgency }),
       ...(claimedBy !== undefined && { claimedBy }),
       ...(this.conflicts.has(entry.node) && { conflict: true }),
-      ...(item.mayBeBlocked(fields) && item.blocked && { blocked: true }),
+      ...(item.mayBeBlocked(fields) && item.blocked && { blocked: true, ...this.waitsFor(entry) }),
       ...(links.length > 0 && { links }),
       ...(isDone && { done: true }),
       ...(isBroken && { broken: true }),
     };
+  }
+
+  private waitsFor(entry: ViewEntry): Pick<CardSummary, 'waitsFor'> {
+    const waitsFor = this.readiness
+      .awaitedBy(entry)
+      .map((task) => (typeof task === 'string' ? task : (this.titleOf(task.node) ?? task.path)));
+    return nonEmpty({ waitsFor });
   }
 
   /** Uses the meaning of a word or number, else the priority's place among the declared values. */

@@ -43,9 +43,11 @@ export function loadCard(repository: Repository, id: string): Omit<Card, 'confli
   const { replica, work } = repository;
   const entry = cardFileById(repository, id);
   const cards = new CardReader(replica, work.schemaInForce());
+  const { entries: history, next } = loadHistory(replica, entry);
   return {
     ...readCard(repository, cards, summariseFile(replica, entry)),
-    history: loadHistory(replica, entry).entries,
+    history,
+    ...(next !== null && { historyNext: next }),
   };
 }
 

@@ -29,6 +29,14 @@ import { isTask, readBody, summariseFile, type FileSummary } from './fileSummary
 import { decideOnce, strongCommitter } from './strongEdits.js';
 import type { CardEdit, DeleteCardResult, NewCard, UndoableResult } from './types.js';
 import type { Schema } from '../../tree/fields/schema.js';
+import {
+  committedVersions,
+  secretCheckOf,
+  SecretError,
+  type EarlierVersions,
+} from '../../tree/scan/secretCheck.js';
+import { utf8 } from '../../core/bytes.js';
+import { say } from '../../core/phrase.js';
 
 /** Null for a decision of the consensus group, and if nothing has changed. */
 export function commitIdOrNull({ commit, strong }: CommitOutcome): string | null {
@@ -49,14 +57,38 @@ export async function editCard(
         receipts.find(edit.once)?.commit ??
         commitIdOrNull(await change(session, id, part, receipts.committer(edit.once))),
     );
-  if ('body' in edit || !(await live.read(() => needsGroup(repository, id, edit))))
-    return commitHere(edit);
+  if ('body' in edit) {
+    return commitHere(edit).catch(async (error: unknown) => {
+      if (!(error instanceof SecretError)) throw error;
+      throw await live.read(() => withLineOfSecret(error, repository, id, edit.body));
+    });
+  }
+  if (!(await live.read(() => needsGroup(repository, id, edit)))) return commitHere(edit);
   // The group would own the card's place from then on, and be asked for each later drag.
   const { [ORDER_FIELD]: order, ...set } = edit.set;
   const { node } = await live.read(() => cardFileById(repository, id));
   await decideOnce(session, node, edit.once, (by) => change(session, id, { ...edit, set }, by));
   if (order !== undefined) await commitHere({ ...edit, set: { [ORDER_FIELD]: order } });
   return null;
+}
+
+/** Counts the lines as the editor shows them, without the front matter. */
+function withLineOfSecret(
+  error: SecretError,
+  repository: Repository,
+  id: string,
+  body: string,
+): WnError {
+  const entry = cardFileById(repository, id);
+  const { isPrivate } = summariseFile(repository.replica, entry);
+  const typed = { path: entry.path, isPrivate, pieces: () => [utf8(body)] };
+  const earlier: EarlierVersions = () => committedVersions(repository.replica, entry);
+  const secret = secretCheckOf(repository.work).inContent(typed, earlier)?.text;
+  const at = secret === undefined ? -1 : body.indexOf(secret);
+  if (at < 0) return error;
+  const { message, hint } = error.wording;
+  const line = body.slice(0, at).split('\n').length;
+  return new WnError('secret', say`${message}, in line ${line}`, { hint, details: error.details });
 }
 
 async function withResolvedLinks(
@@ -156,7 +188,8 @@ export async function createCard(
   const { replica, work } = repository;
   const line = title.replace(/\s+/g, ' ').trim();
   const where = folder ?? usualFolder(repository, files);
-  const name = [...(isNote ? noteName(title) : cardName(title))].slice(0, NAME_CHARS_MAX).join('');
+  const stem = line.replace(/\.md$/i, '');
+  const name = [...(isNote ? noteName(stem) : cardName(stem))].slice(0, NAME_CHARS_MAX).join('');
   const { path, body } =
     !isNote && hasRuleForNames(work.schemaInForce(), where)
       ? newTaskFile(replica, work, { title: line, body: '', priority: undefined, blockedBy: [] })
@@ -214,11 +247,16 @@ function noteName(title: string): string {
 }
 
 /** Adds a number to a name that is taken. */
-export function freePath({ replica, work }: Repository, wanted: string): string {
+export function freePath(
+  { replica, work }: Repository,
+  wanted: string,
+  reservedNames?: ReadonlySet<string>,
+): string {
   const ending = posix.extname(wanted);
   const stem = wanted.slice(0, wanted.length - ending.length);
   for (let number = 1; ; number++) {
     const path = number === 1 ? wanted : `${stem}-${number}${ending}`;
+    if (reservedNames?.has(posix.basename(path))) continue;
     if (replica.view.entry(path) === null && work.dir.stat(path) === null) return path;
   }
 }

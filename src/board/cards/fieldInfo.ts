@@ -48,7 +48,10 @@ export function formFields(
         (DUE_FIELDS.includes(name) && typeof value === 'string' ? 'date' : kindOf(value));
       return { name, kind, values: name === STATUS ? STATUSES : null };
     });
-  const form = [...declared, ...others];
+  const { blockedBy } = schema.taskRulesOf(path);
+  const form = [...declared, ...others].map((field): FieldInfo =>
+    field.name === blockedBy ? { ...field, namesTasks: true } : field,
+  );
   if (!fields.has(STATUS)) return form;
   if (!form.some(({ name }) => DUE_FIELDS.includes(name)))
     form.push({ name: 'due', kind: 'date', values: null });

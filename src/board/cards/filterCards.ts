@@ -11,6 +11,7 @@ import { asksForReady, typedWords } from '../common/search.js';
 import type { FileSummary } from './fileSummary.js';
 import { allWordsMatcher } from './searchWords.js';
 import type { Board } from './types.js';
+import { isList, isMap, type FieldValue } from '../../tree/fields/field.js';
 
 export interface FilterableCard {
   readonly file: FileSummary;
@@ -23,6 +24,7 @@ export interface FilteredCards extends Pick<Board, 'queryError' | 'queryWarning'
   readonly found: readonly FilterableCard[];
 }
 
+const TIME = /^\d[\d:.+-]*[TZ]/;
 const OPERATOR = /[=<>~]/;
 /** A folder with its slash, and then the rest of the filter. */
 const FOLDER = /^([^=<>!~"()]*\/)(?: (.*))?$/s;
@@ -32,9 +34,9 @@ export function filterCards(
   filter: string,
   nowMs: number,
 ): FilteredCards {
-  const text = filter.trim();
+  const text = inLowerCase(filter.trim());
   if (text === '') return { found: cards };
-  const [, folder, rest = ''] = FOLDER.exec(text) ?? [];
+  const [, folder, rest = ''] = FOLDER.exec(filter.trim()) ?? [];
   const inside =
     folder === undefined ? [] : cards.filter(({ file }) => file.entry.path.startsWith(folder));
   if (inside.length > 0) return filterCards(inside, rest, nowMs);
@@ -48,7 +50,7 @@ export function filterCards(
   const isAboutReady = asksForReady(text) && (OPERATOR.test(text) || !(query instanceof WnError));
   const hasWords = isAboutReady ? () => false : byWords(text);
   const matches = (card: FilterableCard): boolean =>
-    !(query instanceof WnError) && matchesQuery(query, card.queryable(), nowMs);
+    !(query instanceof WnError) && matchesQuery(query, itemInLowerCase(card), nowMs);
   // `blocked` is a query, and also a word that a title may have.
   if (!OPERATOR.test(text))
     return { found: cards.filter((card) => hasWords(card) || matches(card)) };
@@ -60,7 +62,7 @@ export function filterCards(
   const hasOthers = byWords(parts.filter((_, at) => terms[at] === null).join(' '));
   const matchesMixed = (card: FilterableCard): boolean =>
     hasOthers(card) &&
-    terms.every((term) => term === null || matchesQuery(term, card.queryable(), nowMs));
+    terms.every((term) => term === null || matchesQuery(term, itemInLowerCase(card), nowMs));
   const byQuery = cards.filter(query instanceof WnError ? matchesMixed : matches);
   const found = byQuery.length > 0 ? byQuery : cards.filter(hasWords);
   const whole: Query =
@@ -76,6 +78,33 @@ export function filterCards(
     ...(queryWarning !== undefined && { queryWarning }),
     ...(found.length === 0 && query instanceof WnError && { queryError: query.message }),
   };
+}
+
+/** A phone's keyboard writes capitals by itself. A time needs its `T` and `Z`. */
+function inLowerCase(text: string): string {
+  return text.replace(/[^\s()=!<>~"]+/g, (word) => (TIME.test(word) ? word : word.toLowerCase()));
+}
+
+function valueInLowerCase(value: FieldValue): FieldValue {
+  if (typeof value === 'string') return inLowerCase(value);
+  if (isMap(value)) return new Map([...value].map(([key, each]) => [inLowerCase(key), each]));
+  return isList(value) ? value.map(valueInLowerCase) : value;
+}
+
+function itemInLowerCase(card: FilterableCard): QueryItem {
+  const item = card.queryable();
+  const field = (key: string): FieldValue | undefined => {
+    const name = Object.keys(card.file.fields).find((each) => inLowerCase(each) === key) ?? key;
+    const value =
+      item.field(name) ??
+      (key === 'path' || key === 'name' || key === 'type' ? item[key] : item.field(name));
+    return value === undefined ? value : valueInLowerCase(value);
+  };
+  // The other properties are getters, which are slow for a query that doesn't need them.
+  return new Proxy(item, {
+    get: (_, key: keyof QueryItem) =>
+      key === 'field' ? field : key === 'text' ? () => item.text() : item[key],
+  });
 }
 
 function queryOrError(text: string): Query | WnError {

@@ -87,7 +87,10 @@ export class CopyReader {
   ) {
     const { replica, work } = repository;
     this.schema = work.schemaInForce();
-    this.cards = new CardReader(replica, this.schema);
+    this.cards = new CardReader(replica, this.schema, (node) => {
+      const planned = this.plan.files.get(showId(node));
+      return planned?.leftOut === 'private' ? undefined : planned?.file.title;
+    });
     this.plan = plans.getOrInsertComputed(all, () => planCopy(replica, this.schema, all));
     this.mayEditAll = replica.author.may(['write'], [replica.root]);
   }

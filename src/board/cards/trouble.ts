@@ -7,13 +7,25 @@ import type { CopyFinding } from '../../app/findings/finding.js';
 import { showId } from '../../core/model/ids.js';
 import { conflictsFor } from './conflicts.js';
 import { invalidSchemaOnDisk } from '../../tree/text/invalid.js';
-import type { Trouble, TroubleItem } from './types.js';
+import type { FolderQuestion, Trouble, TroubleItem } from './types.js';
 import { answerQuestion } from '../../app/trouble/answers.js';
-import { refreshConflictsFile } from '../../app/trouble/conflictsFile.js';
-import { isAboutSave, listQuestions, type QuestionAnswer } from '../../app/trouble/questions.js';
+import {
+  readTypedOverConflicts,
+  refreshConflictsFile,
+  updateConflictsFile,
+} from '../../app/trouble/conflictsFile.js';
+import {
+  isAboutSave,
+  keyOf,
+  listQuestions,
+  type QuestionAnswer,
+} from '../../app/trouble/questions.js';
 import { WnError } from '../../core/errors.js';
 import { say, printText } from '../../core/phrase.js';
 import type { BoardSession } from './session.js';
+import { lostTexts, TYPED_OVER_TEXT } from '../../app/trouble/conflictsText.js';
+import { withMemberNames } from '../../app/results/conflict.js';
+import type { Repository } from '../../app/workspace/repository.js';
 
 const ITEMS_MAX = 50;
 
@@ -38,6 +50,7 @@ export async function trouble(session: BoardSession): Promise<Trouble> {
   );
   const schema = await live.read(() => invalidSchemaOnDisk(live.repository.work.dir));
   const questions = isGuest ? [] : await live.read(() => listQuestions(live.repository));
+  const typedOver = isGuest ? [] : await typedOverQuestions(live.repository);
   const texts = [
     ...(diagnosis !== null && isShown ? [diagnosisText(diagnosis)] : []),
     ...schema.map(({ why }) => why),
@@ -48,6 +61,7 @@ export async function trouble(session: BoardSession): Promise<Trouble> {
     ...questions
       .filter(isAboutSave)
       .map(({ title }) => `A save of ${title} lacks changes of another device`),
+    ...typedOver.map(({ title }) => `An edit of ${title} has hidden the other side of a conflict`),
   ];
   // The board and `wn up` may have the same problem, and a file may have several conflicts.
   const all: readonly TroubleItem[] = [
@@ -59,18 +73,35 @@ export async function trouble(session: BoardSession): Promise<Trouble> {
     items: items.slice(0, ITEMS_MAX),
     total: items.length,
     conflicts: conflicts.length,
-    questions: questions.slice(0, ITEMS_MAX).map(({ subject: _, ...shown }) => shown),
+    questions: [...questions.map(({ subject: _, ...shown }) => shown), ...typedOver].slice(
+      0,
+      ITEMS_MAX,
+    ),
   };
+}
+
+/** One for each file, whose path is the title. The answer dismisses the texts. */
+async function typedOverQuestions({ replica }: Repository): Promise<readonly FolderQuestion[]> {
+  const all = await readTypedOverConflicts(replica.ports.storage);
+  return [...Map.groupBy(all, ({ path }) => path)].map(([title, conflicts]) => ({
+    key: keyOf(conflicts),
+    title,
+    parts: [
+      { text: TYPED_OVER_TEXT },
+      ...conflicts.flatMap((each) => lostTexts(withMemberNames(replica, each), String)),
+    ],
+    choices: { keep: 'I have seen it' },
+  }));
 }
 
 function diagnosisText({ message, repair }: Diagnosis): string {
   return repair === null ? message : `${message} ${repair.purpose}: ${printText(repair.command)}`;
 }
 
-/** Conflicts and stale saves have items of their own, and the board sends new commits by itself. */
+/** Conflicts and questions have items of their own, and the board sends new commits by itself. */
 function isInBar({ kind, check, level }: CopyFinding): boolean {
   if (check === 'remotes') return level === 'problem';
-  return kind !== 'conflicts' && kind !== 'stale_save';
+  return kind !== 'conflicts' && kind !== 'stale_save' && kind !== 'typed_over';
 }
 
 export async function answerOnBoard(
@@ -85,8 +116,11 @@ export async function answerOnBoard(
     });
   }
   await live
-    .commit(() =>
-      answerQuestion(repository, key, answer).then(() => refreshConflictsFile(repository)),
-    )
+    .commit(async () => {
+      const seen = (await typedOverQuestions(repository)).find((each) => each.key === key);
+      if (seen !== undefined) return void (await updateConflictsFile(repository, seen.title));
+      await answerQuestion(repository, key, answer);
+      await refreshConflictsFile(repository);
+    })
     .finally(() => news.publish({ trouble: true }));
 }

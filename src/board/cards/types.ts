@@ -69,6 +69,8 @@ export interface FieldInfo {
   readonly kind: FormFieldKind;
   /** The allowed values, in the order of `wn.yaml`. Null if any value is allowed. */
   readonly values: readonly Json[] | null;
+  /** Present if its items must be tasks, as those of `blocked_by`. */
+  readonly namesTasks?: true;
 }
 
 // Cards
@@ -115,6 +117,8 @@ export interface CardSummary extends LinkedFile {
   readonly conflict?: true;
   /** Present if it waits for a task in `blocked_by` that isn't done. */
   readonly blocked?: true;
+  /** The titles of those tasks. Absent if only its parent is blocked. */
+  readonly waitsFor?: readonly string[];
   /** Absent if each item of fields such as `blocked_by` is the path of the file that it means. */
   readonly links?: readonly IndirectLink[];
 }
@@ -143,10 +147,12 @@ export interface Card extends CardSummary {
   readonly claim: CardClaim | null;
   /** Newest first. */
   readonly history: readonly HistoryEntry[];
+  /** The value of `after` for the rest of the history. Absent if there is no more. */
+  readonly historyNext?: string;
   readonly conflicts: readonly CardConflict[];
 }
 
-export interface UndoableResult {
+export interface UndoableResult extends WithWarnings {
   /** The commit to undo. Null if nothing has changed, or the consensus group made the change. */
   readonly commit: string | null;
 }
@@ -293,6 +299,8 @@ export interface AuthoredPassage extends Pick<HistoryEntry, 'commit' | 'by' | 't
 export interface UndoChangeResult extends UndoableResult {
   /** The parts that weren't undone, each with its reason: `a.md: changed since`. */
   readonly notUndone: readonly string[];
+  /** The new paths of files that came back while their names were taken. */
+  readonly renamed?: readonly string[];
   /** Present if nothing was undone yet. Ask the user, then send this number as `files`. */
   readonly filesToConfirm?: number;
 }
@@ -513,7 +521,7 @@ export interface Trouble {
   readonly questions: readonly FolderQuestion[];
 }
 
-/** A held change, a file that was left out, or a save that lacked received changes. */
+/** A held change, a file that was left out, a save that lacked received changes, or hidden text. */
 export interface FolderQuestion {
   readonly key: string;
   readonly title: string;

@@ -10,9 +10,10 @@ import { undo, undoRun } from '../../tree/history/undo.js';
 import { notUndonePartResult } from '../../app/results/committed.js';
 import { resolveRevision } from '../../app/results/revision.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { commitIdOrNull } from './editCard.js';
+import { commitIdOrNull, freePath } from './editCard.js';
 import { commitsOfEntry, filesChangedBy } from './history.js';
 import type { UndoChangeResult } from './types.js';
+import { nonEmpty } from '../../core/collections.js';
 
 /** Throws `invalid` for a strong commit. */
 export async function findOrdinaryCommit(replica: Replica, commit: string): Promise<CommitRef> {
@@ -29,10 +30,11 @@ export async function findOrdinaryCommit(replica: Replica, commit: string): Prom
  * the number of files that the user has agreed to. Throws `invalid` if it affects another file.
  */
 export async function undoChange(
-  { replica, own }: Repository,
+  repository: Repository,
   commit: string,
   scope: { readonly only: NodeId } | { readonly files: number },
 ): Promise<UndoChangeResult> {
+  const { replica, own } = repository;
   const ref = await findOrdinaryCommit(replica, commit);
   const files = filesChangedBy(replica, commitsOfEntry(replica, ref));
   if ('only' in scope && [...files].some((node) => node !== scope.only)) {
@@ -43,10 +45,22 @@ export async function undoChange(
   }
   if ('files' in scope && files.size > 1 && files.size !== scope.files)
     return { commit: null, notUndone: [], filesToConfirm: files.size };
-  const outcome = await (isAutosave(replica, ref) ? undoRun : undo)(own, ref);
+  const renamed: string[] = [];
+  const outcome = await (isAutosave(replica, ref) ? undoRun : undo)(own, ref, {
+    // The board can't rename files, so a conflict of names would cost one of the two.
+    freePath: (taken, reservedNames) => {
+      const path = freePath(repository, taken, reservedNames);
+      renamed.push(path);
+      return path;
+    },
+  });
   const notUndone = outcome.notUndone.map((part) => {
     const { path, field, why } = notUndonePartResult(part);
     return say`${path}${field === undefined ? '' : ` (${field})`}: ${why}`;
   });
-  return { commit: commitIdOrNull(outcome), notUndone: printTextsIn(notUndone) };
+  return {
+    commit: commitIdOrNull(outcome),
+    notUndone: printTextsIn(notUndone),
+    ...nonEmpty({ renamed }),
+  };
 }

@@ -11,7 +11,7 @@ import { BlockList, isIPv4 } from 'node:net';
 import type Bonjour from 'bonjour-service';
 import { WnError } from '../../core/errors.js';
 import { MDNS_RECORDS_MAX } from '../../core/limits.js';
-import type { Announcement, LocalNetwork, ReceivedAnnouncement } from '../../core/ports.js';
+import type { Announcement, LocalNetwork, ReceivedAnnouncement } from '../../core/lanPorts.js';
 import { errnoOf } from '../disk/faults.js';
 import { SYSTEM } from '../system/current.js';
 import { interfaceAddresses, INTERFACES_HIDDEN, type InterfaceAddress } from './interfaces.js';

@@ -3,7 +3,8 @@
  * a test can replace it with a simulated network. Each transport loads at its first use.
  */
 import type { Socket } from 'node:net';
-import type { LocalNetwork, SecureChannel } from '../../core/ports.js';
+import type { LocalNetwork } from '../../core/lanPorts.js';
+import type { SecureChannel } from '../../core/ports.js';
 import type { Connection } from '../net/connection.js';
 import type { DialOptions, HostPort, Listener, ListenOptions } from '../net/tcp.js';
 import type { WebClient } from '../net/webClient.js';

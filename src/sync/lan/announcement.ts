@@ -6,7 +6,8 @@
 import { fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { hash, mac } from '../../core/model/crypto.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import type { Announcement, Rng } from '../../core/ports.js';
+import type { Announcement } from '../../core/lanPorts.js';
+import type { Rng } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 
 const INSTANCE_BYTES = 16;

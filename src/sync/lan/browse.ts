@@ -12,7 +12,8 @@ import {
   LAN_ANNOUNCEMENTS_PER_SEARCH_MAX,
   LAN_PEERS_MAX,
 } from '../../core/limits.js';
-import type { Clock, LocalNetwork, ReceivedAnnouncement } from '../../core/ports.js';
+import type { LocalNetwork, ReceivedAnnouncement } from '../../core/lanPorts.js';
+import type { Clock } from '../../core/ports.js';
 import { identifyAnnouncer } from './announcement.js';
 
 /** Options of a search. */

@@ -37,8 +37,13 @@ export async function saveConflictTally(
 
 /** All that decides which conflicts are open. Null while they also depend on contents or on local choices. */
 export function basisOfConflicts(replica: Replica): string | null {
-  const { history, strong, purges, wanted, tables, author } = replica;
-  if (tables.dirty || wanted.list(1).length > 0 || readLostNotes(replica).size > 0) return null;
+  const { history, strong, purges, wanted, author } = replica;
+  if (
+    replica.shownGeneration === null ||
+    wanted.list(1).length > 0 ||
+    readLostNotes(replica).size > 0
+  )
+    return null;
   const state = [
     [...frontierNow(history)],
     strong.index,

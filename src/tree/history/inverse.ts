@@ -31,6 +31,7 @@ import { formerPlacement, inPossibleOrder } from './inverseMoves.js';
 import { inverseAcrossWholeVersions } from './inverseRewrite.js';
 import { inverseText, textBefore } from './inverseText.js';
 import { findUndoneCommits } from './undoneCommits.js';
+import { baseName } from '../paths/names.js';
 
 export interface NotUndonePart {
   readonly path: string;
@@ -64,7 +65,12 @@ export interface OpOfChange extends NodeOp {
   readonly node: NodeId;
 }
 
+/** Chooses a path for a file whose path is taken. Other files that come back need `reservedNames`. */
+export type ChooseFreePath = (taken: string, reservedNames: ReadonlySet<string>) => string;
+
 interface InverseOptions {
+  /** Without it, the two files get a conflict. */
+  readonly freePath?: ChooseFreePath | undefined;
   /** Ops on other worknodes stay. */
   readonly only?: ReadonlySet<NodeId>;
   /** Takes the reports, if the caller has more of them. */
@@ -106,7 +112,7 @@ export function inverseOf(
   for (const [node, changes] of [...taking.byNode].reverse()) invertNode(taking, node, changes);
   const moves = possibleMoves(taking);
   hideEmptied(taking, neededFolders(taking));
-  const yielding = placesForTakenNames(taking);
+  const yielding = placesForTakenNames(taking, options.freePath);
   const revives = [...taking.reviving].map((node): Op => ({ op: 'revive', node }));
   // Deletes come last, even across several commits: touching a worknode after its delete would
   // revive it.
@@ -369,17 +375,20 @@ function neededFolders(taking: InverseState): ReadonlySet<NodeId> {
  * Of two files with one name, the one that was placed first keeps it. So a revived file is placed
  * again if somebody has used its name since. Otherwise it would push that author's file aside.
  */
-function placesForTakenNames({
-  replica,
-  reviving,
-  leaving,
-  deleting,
-  parts,
-}: InverseState): readonly Op[] {
+function placesForTakenNames(
+  { replica, reviving, leaving, deleting, parts }: InverseState,
+  freePath: ChooseFreePath | undefined,
+): readonly Op[] {
   const { view, index } = replica;
   const ops: Op[] = [];
-  for (const node of new Set([...reviving, ...leaving.keys()])) {
-    const place = leaving.get(node) ?? view.record(node).placed;
+  const arriving = new Map(
+    [...reviving, ...leaving.keys()].map((node) => [
+      node,
+      leaving.get(node) ?? view.record(node).placed,
+    ]),
+  );
+  const names = new Set([...arriving.values()].flatMap((place) => place?.name ?? []));
+  for (const [node, place] of arriving) {
     if (place === null || deleting.has(node) || view.typeOf(node) === 'folder') continue;
     const { parent, name } = place;
     const rival = [...index.children(parent, name)].find(
@@ -393,6 +402,12 @@ function placesForTakenNames({
     const [own, other] = [node, rival.node].map((each) => renderNode(replica, each, name));
     // Files with equal bytes show as one.
     if (own?.type === 'file' && other?.type === 'file' && own.hash === other.hash) continue;
+    if (freePath !== undefined) {
+      const free = baseName(freePath(lastKnownPath(view, rival.node), names));
+      names.add(free);
+      ops.push({ op: 'place', node, parent, name: free });
+      continue;
+    }
     if (!leaving.has(node)) ops.push({ op: 'place', node, parent, name });
     parts.report(
       rival.node,

@@ -6,7 +6,7 @@
  */
 import { changesWorknodes, stampedOps } from '../../core/model/commit.js';
 import { WnError } from '../../core/errors.js';
-import { type CommitId } from '../../core/model/ids.js';
+import type { CommitId } from '../../core/model/ids.js';
 import { autosaveRunOf, isInRun, type CommitRange } from './autosaveRuns.js';
 import {
   commitKey,
@@ -26,7 +26,7 @@ import type { Op } from '../../core/model/op.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { isKeepingCommit } from '../commit/keepEdited.js';
-import { inverseOf, type NotUndonePart } from './inverse.js';
+import { inverseOf, type ChooseFreePath, type NotUndonePart } from './inverse.js';
 import { storeHiddenVersions, withReopenedVersions } from './reopenedVersions.js';
 import { commitsUndoneBy, isUndo, shortCommitId, undoMessage } from './undoMessage.js';
 import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
@@ -42,6 +42,7 @@ export interface UndoOutcome extends CommitOutcome {
 export interface UndoOptions {
   /** Leaves the files on disk as they are. */
   readonly keepsFiles?: boolean;
+  readonly freePath?: ChooseFreePath;
   /** Sees what the undo is about to do, outside of the lock. If it throws, nothing changes. */
   readonly confirm?: (undone: CommitRef, ops: readonly Op[]) => Promise<void>;
 }
@@ -100,13 +101,13 @@ interface Target {
 
 async function undoTarget(
   work: WorkCopy,
-  { keepsFiles = false, confirm }: UndoOptions,
+  { keepsFiles = false, confirm, freePath }: UndoOptions,
   find: () => Target,
 ): Promise<UndoOutcome> {
   const { replica } = work;
   await restampFutureCommits(work);
   const target = find();
-  const commit = (): Promise<UndoOutcome> => commitInverse(work, target, find);
+  const commit = (): Promise<UndoOutcome> => commitInverse(work, target, find, freePath);
   if (!keepsFiles && confirm === undefined) return commit();
   const { ops } = inverseOf(replica, target.run ?? commitsOfChange(replica.history, target.ref));
   await confirm?.(target.ref, ops);
@@ -117,6 +118,7 @@ async function commitInverse(
   work: WorkCopy,
   { ref, run }: Target,
   find: () => Target,
+  freePath: ChooseFreePath | undefined,
 ): Promise<UndoOutcome> {
   const { replica } = work;
   const id = replica.history.record(ref)?.id ?? '';
@@ -133,7 +135,7 @@ async function commitInverse(
       });
     }
     draft.takesSecrets = true;
-    const inverse = inverseOf(replica, target.run ?? commits);
+    const inverse = inverseOf(replica, target.run ?? commits, { freePath });
     for (const op of withReopenedVersions(replica, inverse.ops, hidden)) draft.add(op);
     notUndone = inverse.notUndone;
   });

@@ -176,6 +176,11 @@ export class TaskReadiness {
     return isLater ? `${notBefore} is ${start}` : null;
   }
 
+  /** The blockers that a task still waits for: each as a task, or as its name if it isn't one. */
+  awaitedBy(task: Task): readonly (Task | string)[] {
+    return this.openBlockers(task).map((blocker) => this.taskOf(blocker) ?? blocker.name);
+  }
+
   private openBlockers(task: Task): readonly Reference[] {
     const known = this.examined.get(task.node);
     if (known !== undefined) return known.blockers;

@@ -7,7 +7,7 @@ import {
   LAN_ANNOUNCEMENTS_PER_SEARCH_MAX,
   LAN_PEERS_MAX,
 } from '../../../src/core/limits.js';
-import type { LocalNetwork, ReceivedAnnouncement } from '../../../src/core/ports.js';
+import type { LocalNetwork, ReceivedAnnouncement } from '../../../src/core/lanPorts.js';
 import { createAnnouncement, deriveLanKey } from '../../../src/sync/lan/announcement.js';
 import {
   LanSearchCollector,

@@ -391,6 +391,7 @@ describe('a phone without a network', function () {
     await button('Copy all').waitFor();
     await screenshot('9 revoked');
     await button('Delete the unsent text').click();
+    await button('Delete').click();
     await eventually('nothing is stored', async () => (await storedData()) === '[]');
   });
 

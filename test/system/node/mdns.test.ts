@@ -4,7 +4,7 @@ import { createSocket } from 'node:dgram';
 import { createRequire } from 'node:module';
 import * as fc from 'fast-check';
 import { MDNS_RECORDS_MAX } from '../../../src/core/limits.js';
-import type { ReceivedAnnouncement } from '../../../src/core/ports.js';
+import type { ReceivedAnnouncement } from '../../../src/core/lanPorts.js';
 import {
   localNetwork,
   announcementsInPacket,

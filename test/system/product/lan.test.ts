@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { createDiskPorts } from '../../../src/app/workspace/repository.js';
 import { realWorld } from '../../../src/node/world/world.js';
 import { LAN_PEERS_MAX } from '../../../src/core/limits.js';
-import type { Announcement } from '../../../src/core/ports.js';
+import type { Announcement } from '../../../src/core/lanPorts.js';
 import { nodeRng } from '../../../src/node/rng.js';
 import { createAnnouncement, lanKeyOf } from '../../../src/sync/lan/announcement.js';
 import { ROOT } from '../../support/program.js';

@@ -1,5 +1,5 @@
 /** Builds multicast DNS packets (RFC 1035, section 4.1), both valid and malicious ones. */
-import type { Announcement } from '../../../src/core/ports.js';
+import type { Announcement } from '../../../src/core/lanPorts.js';
 
 const SERVICE = '_wn._tcp.local';
 const [PTR, TXT, SRV] = [12, 16, 33];

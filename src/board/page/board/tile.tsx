@@ -8,7 +8,7 @@ import {
   PRIORITY_FIELDS,
   valuesOf,
 } from '../../common/fields.js';
-import { cardTitleByPath, pathOfLink } from '../data/knownCards.js';
+import { DraftMark } from '../parts/draftMark.js';
 import { Icon } from '../parts/icons.js';
 import { Avatar } from '../parts/person.js';
 import { daysUntil, showShortDate } from '../parts/time.js';
@@ -94,6 +94,7 @@ export function CardTile({ card, by, isOpen, isLifted, dropMark, onDrag, onMenu 
           </span>
         )}
         {card.blocked && <Blocked card={card} />}
+        <DraftMark card={card.id} />
       </div>
       <div class="tile-facts">
         {labels.slice(0, LABELS_MAX).map((label) => (
@@ -146,9 +147,8 @@ function Due({ date, isDone }: { date: string; isDone: boolean }) {
 }
 
 function Blocked({ card }: { card: CardSummary }) {
-  const items = valuesOf(card, 'blocked_by');
-  const [first, ...others] = items.map((item) => pathOfLink(card, 'blocked_by', item));
-  const words = first === undefined ? 'Blocked' : `Waits for ${cardTitleByPath(first)}`;
+  const [first, ...others] = card.waitsFor ?? [];
+  const words = first === undefined ? 'Blocked' : `Waits for ${first}`;
   return (
     <span class="fact is-blocked" dir="auto">
       <Icon name="blocked" />

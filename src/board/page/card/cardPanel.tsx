@@ -10,6 +10,7 @@ import { openFilePath } from '../data/files.js';
 import { cardWithPendingEdits, pendingCards } from '../data/pending.js';
 import { useQuery } from '../data/query.js';
 import { pendingEdits } from '../data/queue.js';
+import { editRefusedText } from '../data/refusals.js';
 import { useStore } from '../data/store.js';
 import { OfflineLine } from '../device/deviceStatus.js';
 import { StorageBar } from '../device/storageBar.js';
@@ -43,6 +44,9 @@ export function CardPanel({ id, info }: { id: string; info: WorkspaceInfo | unde
     if (stored !== undefined && stored.id !== id && id.startsWith(NEW_CARD_PREFIX))
       navigateTo({ card: stored.id }, { replace: true });
   }, [stored]);
+  useEffect(() => {
+    if (stored?.mayEdit) editRefusedText(id);
+  }, [stored?.mayEdit]);
   const [isEditorOpen, setEditorOpen] = useState(false);
   // A draft opens the editor, as one from an earlier visit or from a refused save.
   const isEditing = useStoredDraft(id, 'body') !== null || isEditorOpen;

@@ -9,6 +9,7 @@ import type {
 import { notifyUndoable, postAndRefresh } from '../data/actions.js';
 import { linkTo } from '../data/address.js';
 import { ORDER_FIELD } from '../../common/fields.js';
+import { notifyWarnings } from '../data/notices.js';
 import { concernsFiles, useQuery } from '../data/query.js';
 import { askFirst } from '../data/questions.js';
 import { showTimeAgo } from '../parts/time.js';
@@ -62,7 +63,9 @@ async function resolve(
     { key, keep },
     { cards: [file] },
   );
-  if (resolved !== null) notifyUndoable('Conflict resolved.', resolved.commit);
+  if (resolved === null) return;
+  notifyUndoable('Conflict resolved.', resolved.commit);
+  notifyWarnings(resolved);
 }
 
 export function ConflictChoice({ file, conflict, isLocked }: ChoiceProps) {

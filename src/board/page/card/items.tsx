@@ -70,7 +70,9 @@ export function ListFieldControl({ id, card, field, value, isLocked, change }: F
           id={id}
           dir="auto"
           autocomplete="off"
-          placeholder={field.kind === 'refs' ? 'Add a file…' : 'Add…'}
+          placeholder={
+            field.namesTasks ? 'Add a task…' : field.kind === 'refs' ? 'Add a file…' : 'Add…'
+          }
           list={`${id}-list`}
           readOnly={isLocked}
           value={typed.text}

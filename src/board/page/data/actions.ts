@@ -72,7 +72,7 @@ export async function undoChange(commit: string, back = 'Redo', files = 1): Prom
     'everything',
   );
   if (undone === null) return;
-  const { filesToConfirm, notUndone } = undone;
+  const { filesToConfirm, notUndone, renamed } = undone;
   if (filesToConfirm !== undefined) {
     const count = pluralWithCount(filesToConfirm, 'file');
     const isConfirmed = await askFirst({
@@ -84,7 +84,8 @@ export async function undoChange(commit: string, back = 'Redo', files = 1): Prom
     });
     return isConfirmed ? undoChange(commit, back, filesToConfirm) : undefined;
   }
-  const result = back === 'Redo' ? 'Undone.' : 'Redone.';
+  const moved = renamed ? ` Its name is taken, so it is back as ${renamed.join(', ')}.` : '';
+  const result = (back === 'Redo' ? 'Undone.' : 'Redone.') + moved;
   const more = notUndone.length > 3 ? `, and ${notUndone.length - 3} more` : '';
   const outcome = undone.commit === null ? 'Nothing was undone.' : 'Some of it wasn’t undone.';
   const kept = `${outcome} ${notUndone.slice(0, 3).join('; ')}${more}.`;
@@ -95,6 +96,7 @@ export async function undoChange(commit: string, back = 'Redo', files = 1): Prom
         ? 'There was nothing left to undo.'
         : result;
   notifyUndoable(text, undone.commit, back);
+  notifyWarnings(undone);
 }
 
 export async function deleteFile(card: CardSummary, confirmed = false): Promise<void> {
@@ -117,4 +119,5 @@ export async function deleteFile(card: CardSummary, confirmed = false): Promise<
   }
   if (pageState.get().card === id) navigateTo({ card: '' });
   notifyUndoable(`“${title}” deleted.`, deleted.commit);
+  notifyWarnings(deleted);
 }

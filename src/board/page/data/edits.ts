@@ -8,9 +8,9 @@ import { NEW_CARD_PREFIX } from '../../common/editVersion.js';
 import { notifyUndoable, refuseOffline } from './actions.js';
 import { navigateTo, pageState } from './address.js';
 import { connectionStateStore, fetchApi, ServerResponseError } from './connection.js';
-import { moveDrafts, storedDraft, storeDraft } from './drafts.js';
+import { moveDrafts } from './drafts.js';
 import { fieldLabel, pluralWithCount } from './format.js';
-import { failureText, notify } from './notices.js';
+import { failureText, notify, notifyWarnings } from './notices.js';
 import { keepSavedCard, offlineCopy, protectFromEviction } from './offlineCopy.js';
 import * as pending from './pending.js';
 import type { CardMove, PendingEdit, PendingFile } from './pending.js';
@@ -22,8 +22,9 @@ import {
   unsentEdits,
   upgradeStoredEdits,
 } from './queue.js';
+import { endRefusalsBy, setAside } from './refusals.js';
 import { currentWorkspace, fetchWorkspace } from './signedIn.js';
-import { loadTypedValues, storeTyped, typedValues } from './typedStorage.js';
+import { loadTypedValues, storeTyped } from './typedStorage.js';
 
 /** These say nothing about the change itself, and would refuse the whole queue. */
 const PASSING_ERRORS = ['busy', 'interrupted', 'disk_full'];
@@ -113,6 +114,7 @@ async function sendPendingEdits(): Promise<void> {
       const isAlone = waitedAndSent === 0 && unsentEdits().length === 0;
       if (isRecent || isAlone) showResult(next, saved);
       else waitedAndSent += 1;
+      notifyWarnings(saved);
       if (saved.wasDeleted) {
         const text = `Somebody had deleted “${next.title}”. Your change has brought it back, as ${saved.path}.`;
         notify({ text, isError: true });
@@ -171,11 +173,12 @@ async function whyNotSendable({ device }: PendingEdit, body: object): Promise<st
 }
 
 async function confirm(sent: PendingEdit, saved: SavedCard): Promise<void> {
-  const { commit: _commit, wasDeleted: _wasDeleted, ...card } = saved;
+  const { commit: _commit, wasDeleted: _wasDeleted, warnings: _warnings, ...card } = saved;
   await keepSavedCard(card);
   const confirmed = { ...sent, card: card.id };
   confirmedEdits.set([...confirmedEdits.get(), confirmed]);
   if ('create' in sent.edit) await adoptId(sent.card, card.id);
+  endRefusalsBy(sent);
   await storeTyped(sent.key, null);
   void reloadAffectedQueries({ cards: [card.id] }).finally(() =>
     confirmedEdits.set(confirmedEdits.get().filter((other) => other !== confirmed)),
@@ -200,25 +203,4 @@ function showResult(
   if (commit !== null || reverse === undefined) return notifyUndoable(result, commit);
   const run = (): void => void queueCardEdit({ card: id, title, edit: reverse, result: 'Undone.' });
   notify({ text: result, action: { label: 'Undo', run } });
-}
-
-/**
- * Keeps a refused change, so that nothing typed is lost. A text goes back into its editor, unless
- * newer text would hide it there. Anything else waits in the list of unsent changes.
- */
-function setAside(refused: PendingEdit, refusal: string, hasEditor: boolean): null {
-  const { key, card, title, edit, from, tick } = refused;
-  // Another tab may have dealt with it.
-  if (!typedValues.get().has(key)) return null;
-  notify({ text: `Your change to “${title}” wasn’t saved. ${refusal}`, isError: true });
-  const isNewest =
-    storedDraft(card, 'body') === null &&
-    !unsentEdits().some((other) => other.card === card && other.key > key);
-  const isTyped = 'body' in edit && from !== undefined && tick === undefined;
-  if (isTyped && hasEditor && isNewest && pageState.get().card === card) {
-    storeDraft(card, 'body', { text: edit.body, version: edit.version, from, title });
-    void storeTyped(key, null);
-  } else void storeTyped(key, { ...refused, refusal });
-  void reloadAffectedQueries({ cards: [card] });
-  return null;
 }

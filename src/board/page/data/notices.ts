@@ -6,6 +6,8 @@ import type { WithWarnings } from '../../api.js';
 export interface Notice {
   readonly text: string;
   readonly isError?: boolean;
+  /** For a refusal: where the change came from. */
+  readonly subject?: string;
   readonly action?: { readonly label: string; readonly run: () => void };
 }
 
@@ -24,6 +26,10 @@ export function notify(notice: Notice): void {
 
 export function dismissNotice(notice: Notice): void {
   notices.set(notices.get().filter((other) => other !== notice));
+}
+
+export function dismissNoticesAbout(subject: string): void {
+  notices.set(notices.get().filter((other) => other.subject !== subject));
 }
 
 /** Shows why something failed. */

@@ -134,6 +134,11 @@ export function cardWithPendingEdits<T extends CardSummary>(
   };
 }
 
+/** About the name that the server will choose. */
+export function noteFileName(title: string): string {
+  return `${title.replaceAll('/', ' ').replace(/\.md$/i, '')}.md`;
+}
+
 /** The cards and notes that the server hasn't made yet, without their later edits. */
 export function pendingCards(
   edits: readonly PendingEdit[],
@@ -142,7 +147,7 @@ export function pendingCards(
   return edits.flatMap(({ key, card, edit }) => {
     if (!('create' in edit)) return [];
     const { title, folder = '', isNote = false, set = {} } = edit.create;
-    const name = `${title.replaceAll('/', ' ')}.md`;
+    const name = noteFileName(title);
     return {
       id: card,
       path: folder === '' ? name : `${folder}/${name}`,

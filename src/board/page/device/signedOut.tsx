@@ -1,7 +1,9 @@
 /** Replaces the whole page while the browser isn't signed in. */
 import { removeStoredData, signOutCause } from '../data/signOut.js';
 import { copyState } from '../data/offlineCopy.js';
+import { askFirst } from '../data/questions.js';
 import { useStore } from '../data/store.js';
+import { QuestionDialog } from '../parts/questionDialog.js';
 import { UnsentList, useUnsentTexts } from './unsentList.js';
 
 const EXPLANATIONS = {
@@ -18,10 +20,18 @@ export function SignedOut() {
   const texts = useUnsentTexts();
   const hasCopy = useStore(copyState) !== null;
   const isByUser = cause.startsWith('user');
+  const remove = async (): Promise<void> => {
+    const question = {
+      title: 'Delete the unsent text?',
+      paragraphs: ['Only this browser has it.'],
+      action: 'Delete',
+    };
+    if (texts.length === 0 || (await askFirst(question))) await removeStoredData();
+  };
   return (
     <main class="page signed-out">
       <h1>This browser isn’t signed in</h1>
-      <p>{EXPLANATIONS[cause]}</p>
+      {(cause !== 'unknown' || texts.length > 0) && <p>{EXPLANATIONS[cause]}</p>}
       <p class="soft">
         Type <code>wn board</code> in the workspace’s folder, and open the address that it prints.
         For a phone, type <code>wn board --phone</code>, or <code>wn board --at</code> with an
@@ -30,11 +40,12 @@ export function SignedOut() {
       {!isByUser && texts.length > 0 && <UnsentList texts={texts} mayDecide={false} />}
       {!isByUser && (texts.length > 0 || hasCopy) && (
         <p>
-          <button type="button" class="danger" onClick={() => void removeStoredData()}>
+          <button type="button" class="danger" onClick={() => void remove()}>
             {texts.length > 0 ? 'Delete the unsent text' : 'Delete the offline copy'}
           </button>
         </p>
       )}
+      <QuestionDialog />
     </main>
   );
 }

@@ -1,14 +1,11 @@
 /** The changes of the whole workspace, by day. */
-import { useState } from 'preact/hooks';
-
 import type { HistoryPage } from '../../api.js';
-import { fetchApi } from '../data/connection.js';
-import { notifyError } from '../data/notices.js';
 import { useQuery } from '../data/query.js';
 import { showDay } from '../parts/time.js';
 import { useNow } from '../parts/useNow.js';
 import { HistoryLine } from './historyLine.js';
 import { DeletedFiles } from './deletedFiles.js';
+import { useHistoryPages } from './useHistoryPages.js';
 
 export function ActivityView({ mayUndo }: { mayUndo: boolean }) {
   const nowMs = useNow();
@@ -16,19 +13,8 @@ export function ActivityView({ mayUndo }: { mayUndo: boolean }) {
     'changes',
     (event) => 'cards' in event || 'people' in event,
   );
-  // Includes what was on the first page then, which new changes push off that page.
-  const [earlier, setEarlier] = useState<HistoryPage | null>(null);
+  const [entries, loadEarlier] = useHistoryPages('changes', data);
   if (data === undefined) return <main class="page">{refusal?.message}</main>;
-  const entries = [...data.entries, ...(earlier?.entries ?? [])].filter(
-    ({ commit }, at, all) => all.findIndex((other) => other.commit === commit) === at,
-  );
-  const { next } = earlier ?? data;
-  const loadEarlier = (after: string): void => {
-    fetchApi<HistoryPage>(`changes?after=${after}`).then(
-      (page) => setEarlier({ ...page, entries: [...entries, ...page.entries] }),
-      notifyError,
-    );
-  };
   const days = entries.map(({ time }) => showDay(time, nowMs));
   return (
     <main class="page">
@@ -46,9 +32,9 @@ export function ActivityView({ mayUndo }: { mayUndo: boolean }) {
           </ol>
         </section>
       ))}
-      {next !== null && (
+      {loadEarlier && (
         <p>
-          <button type="button" onClick={() => loadEarlier(next)}>
+          <button type="button" onClick={loadEarlier}>
             Show earlier changes
           </button>
         </p>

@@ -1,9 +1,9 @@
 /** The deleted files, each with a button that restores it. Loads them when the list is opened. */
 import { useState } from 'preact/hooks';
 
-import type { DeletedFileList, LinkedFile } from '../../api.js';
+import type { DeletedFileList, LinkedFile, WithWarnings } from '../../api.js';
 import { postAndRefresh } from '../data/actions.js';
-import { notify } from '../data/notices.js';
+import { notify, notifyWarnings } from '../data/notices.js';
 import { concernsFiles, useQuery } from '../data/query.js';
 import { showTimeAgo } from '../parts/time.js';
 import { useNow } from '../parts/useNow.js';
@@ -19,10 +19,15 @@ export function DeletedFiles({ mayRestore }: { mayRestore: boolean }) {
 }
 
 async function restore(id: string, path: string): Promise<void> {
-  const restored = await postAndRefresh<LinkedFile>(`deleted/${id}/restore`, {}, { cards: [id] });
+  const restored = await postAndRefresh<LinkedFile & WithWarnings>(
+    `deleted/${id}/restore`,
+    {},
+    { cards: [id] },
+  );
   if (restored === null) return;
   const renamed = restored.path === path ? '' : ` as ${restored.path}, because its name is taken`;
   notify({ text: `${path} is back${renamed}.` });
+  notifyWarnings(restored);
 }
 
 function List({ mayRestore }: { mayRestore: boolean }) {

@@ -6,11 +6,12 @@ import { sortFolderItems } from '../../common/folderOrder.js';
 import { linkTo } from '../data/address.js';
 import { folderOf, isPicture, openFilePath } from '../data/files.js';
 import { showNumber } from '../data/format.js';
-import { pendingCards } from '../data/pending.js';
+import { noteFileName, pendingCards } from '../data/pending.js';
 import { concernsFiles, useQuery } from '../data/query.js';
 import { pendingEdits } from '../data/queue.js';
 import { readLocalStorage, writeLocalStorage } from '../data/storage.js';
 import { Store, useStore } from '../data/store.js';
+import { DraftMark } from '../parts/draftMark.js';
 import { Icon } from '../parts/icons.js';
 
 const ITEMS_PER_STEP = 300;
@@ -52,7 +53,7 @@ function Folder({ path, open }: { path: string; open: string }) {
   const unsent = pendingCards(edits)
     .filter((card) => !card.isTask && folderOf(card.path) === path)
     .filter((card) => !data.some(({ id }) => id === card.id))
-    .map(({ id, title }): FolderItem => ({ id, name: `${title}.md`, type: 'file' }));
+    .map(({ id, title }): FolderItem => ({ id, name: noteFileName(title), type: 'file' }));
   const items = unsent.length === 0 ? data : sortFolderItems([...data, ...unsent]);
   return (
     <ul>
@@ -100,6 +101,7 @@ function File({ item: { id, name, type }, isOpen }: { item: FolderItem; isOpen: 
       <span class="cut" dir="auto">
         {name.replace(/(?<=.)\.md$/, '')}
       </span>
+      <DraftMark card={id} />
     </>
   );
   if (type === 'symlink') {

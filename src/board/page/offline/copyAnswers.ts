@@ -73,7 +73,7 @@ export class CopyAnswers {
       (file) => file.isTask || (!SHARED_WITH_NOTES.includes(by) && valuesOf(file, by).length > 0),
     );
     const found = filter.trim() === '' ? all : await this.filter(all, filter);
-    const isQuery = found.length === 0 && /[<>(]|\b(or|not|ready)\b/.test(filter);
+    const isQuery = found.length === 0 && /[<>(]|\b(or|not|ready)\b/i.test(filter);
     const remark = isQuery && { queryError: QUERY_OFFLINE };
     return { data: { ...empty, columns: fillColumns(empty, found), ...remark } };
   }
