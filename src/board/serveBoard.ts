@@ -142,11 +142,15 @@ async function keepCurrent(
       say`under a claim, the board doesn’t commit saved files; for those, run ${wn('commit')}`,
     );
   else
-    autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => {
-      const { message, hint } = problem;
-      news.publish({ notice: { message, ...(hint !== undefined && { hint: printText(hint) }) } });
-      return warn(messageAndHint(problem));
-    });
+    autoCommitSavedFiles(
+      live,
+      new ConflictWatch(live, () => news.publish({ trouble: true })),
+      (problem) => {
+        const { message, hint } = problem;
+        news.publish({ notice: { message, ...(hint !== undefined && { hint: printText(hint) }) } });
+        return warn(messageAndHint(problem));
+      },
+    );
   new BackgroundRemoteSync(live, warn).start();
   pollGroupDecisions(live, async () => {
     // Polls the consensus group for claims only if a page is open and the workspace uses the group.

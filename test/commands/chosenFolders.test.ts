@@ -51,7 +51,10 @@ describe('a copy of chosen folders', () => {
     const lap = await copy('lap', '--only', 'sites/shop');
     lap.write('drafts/new.md', 'mine\n');
     const { refused } = await lap.partly('commit');
-    assert.deepEqual(refused.map(({ path, reason }) => [path, reason]), [['drafts', 'omitted_folder']]);
+    assert.deepEqual(
+      refused.map(({ path, reason }) => [path, reason]),
+      [['drafts', 'omitted_folder']],
+    );
     assert.match(refused[0].why, /wn config receive\.only --unset/);
     assert.equal(lap.read('drafts/new.md'), 'mine\n');
   });
@@ -72,7 +75,13 @@ describe('a copy of chosen folders', () => {
     await desk.ok('mv', 'sites/shop', 'sites/store');
     const { text, notices } = await lap.run('pull');
     assert.match(text + notices, /has no folder sites\/shop/);
-    assert.deepEqual(lap.files().map((path) => lap.read(path)).sort(), ['edited\n', 'list\n', 'new\n', 'top\n']);
+    assert.deepEqual(
+      lap
+        .files()
+        .map((path) => lap.read(path))
+        .sort(),
+      ['edited\n', 'list\n', 'new\n', 'top\n'],
+    );
     assert((await findingsOf(lap)).includes('missing_folder'));
   });
 
@@ -80,7 +89,14 @@ describe('a copy of chosen folders', () => {
     it(`keeps what it publishes while the folder is gone, and still erases ${tag.join(' ')}`, async () => {
       const link = join(desk.root, 'live');
       await desk.ok('tag', 'live');
-      const web = await copy('web', '--only', 'sites/shop', '--config', `publish.link=${link}`, ...tag);
+      const web = await copy(
+        'web',
+        '--only',
+        'sites/shop',
+        '--config',
+        `publish.link=${link}`,
+        ...tag,
+      );
       const published = () => fs.readdirSync(join(link, 'sites/shop')).sort();
       await desk.ok('mv', 'sites/shop', 'sites/store');
       await desk.ok('tag', '--force', 'live');
@@ -91,7 +107,10 @@ describe('a copy of chosen folders', () => {
       await web.partly('sync');
       assert.deepEqual(published(), ['index.html']);
       const all = fs.readdirSync(desk.root, { recursive: true, encoding: 'utf8' });
-      assert.deepEqual(all.filter((path) => path.endsWith('key.txt')), []);
+      assert.deepEqual(
+        all.filter((path) => path.endsWith('key.txt')),
+        [],
+      );
 
       await desk.ok('mv', 'sites/store', 'sites/shop');
       await desk.ok('tag', '--force', 'live');
@@ -107,12 +126,18 @@ describe('a copy of chosen folders', () => {
     desk.write('hr/new.csv', 'new\n');
     await desk.ok('commit');
     await lap.ok('pull');
-    assert.match((await lap.run('restore', '.', '--at', before, '--exact')).failure?.message ?? '', /leaves out hr/);
+    assert.match(
+      (await lap.run('restore', '.', '--at', before, '--exact')).failure?.message ?? '',
+      /leaves out hr/,
+    );
     desk.write('hr/pay.csv', 'more\n');
     await desk.ok('commit');
     await lap.ok('pull');
     for (const flag of ['--at', '--source'])
-      assert.match((await lap.run('restore', '.', flag, before)).failure?.message ?? '', /leaves out hr/);
+      assert.match(
+        (await lap.run('restore', '.', flag, before)).failure?.message ?? '',
+        /leaves out hr/,
+      );
     assert.equal(lap.read('top.conf'), 'second\n');
     await lap.ok('restore', 'top.conf', '--at', before);
     assert.equal(lap.read('top.conf'), 'top\n');
@@ -128,7 +153,10 @@ describe('a copy of chosen folders', () => {
       await lap.ok('sync', '--commit');
       lap.write('hr/talk.mp4', noise(2_000_000, 2));
       const { gaps } = await lap.partly('sync', '--commit');
-      assert.match(gaps[0].message, /^only this device has the content of hr\/talk\.mp4, because origin/);
+      assert.match(
+        gaps[0].message,
+        /^only this device has the content of hr\/talk\.mp4, because origin/,
+      );
     });
 
     it('leaves its author failing until it takes the content', async () => {

@@ -8,7 +8,11 @@ describe('the id of HEAD', () => {
   let dispose: Workspace['dispose'];
 
   beforeEach(async () => {
-    ({ desk, lap, dispose } = await workspaceOfTwo({ 'a.md': 'a\n', 'b.md': 'b\n', 'c.md': 'c\n' }));
+    ({ desk, lap, dispose } = await workspaceOfTwo({
+      'a.md': 'a\n',
+      'b.md': 'b\n',
+      'c.md': 'c\n',
+    }));
   });
   afterEach(() => dispose());
 

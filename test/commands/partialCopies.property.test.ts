@@ -15,7 +15,8 @@ const SIZES = [0, 0, 0, 40_000, 1_100_000];
 
 const isWithin = (path: string, folder: string) => `${path}/`.startsWith(`${folder}/`);
 const isChosen = (path: string) =>
-  !path.includes('/') || ONLY.some((folder) => isWithin(path, folder) || isWithin(folder, dirname(path)));
+  !path.includes('/') ||
+  ONLY.some((folder) => isWithin(path, folder) || isWithin(folder, dirname(path)));
 
 function contentsOf(machine: Machine, has: (path: string) => boolean = () => true) {
   const paths = machine.files().filter(has);
@@ -24,7 +25,9 @@ function contentsOf(machine: Machine, has: (path: string) => boolean = () => tru
 
 function foldersOf({ folder }: Machine): string[] {
   const paths = fs.readdirSync(folder, { recursive: true, encoding: 'utf8' });
-  return paths.filter((path) => !path.startsWith('.wn') && fs.statSync(join(folder, path)).isDirectory()).sort();
+  return paths
+    .filter((path) => !path.startsWith('.wn') && fs.statSync(join(folder, path)).isDirectory())
+    .sort();
 }
 
 describe('partial copies', () => {
@@ -41,7 +44,8 @@ describe('partial copies', () => {
         await machine.ok('join', ticket, machine.folder, ...flags);
         return machine;
       };
-      const anyFolder = () => Array.from({ length: random.int(1, 3) }, () => random.pick(NAMES)).join('/');
+      const anyFolder = () =>
+        Array.from({ length: random.int(1, 3) }, () => random.pick(NAMES)).join('/');
       try {
         await desk.ok('tag', 'live');
         const only = ONLY.flatMap((folder) => ['--only', folder]);
@@ -50,19 +54,31 @@ describe('partial copies', () => {
         const server = await copy('server', ...only, '--config', 'receive.tag=live');
         const hasWithout = async () => {
           const { without: folders = [] } = await without.ok('status');
-          return (path: string) => !folders.some((folder: string) => isWithin(dirname(path), folder));
+          return (path: string) =>
+            !folders.some((folder: string) => isWithin(dirname(path), folder));
         };
 
         for (let step = 10; step < 10 + STEPS; step++) {
           const machine = random.pick([desk, desk, chosen, without]);
-          const has = machine === chosen ? isChosen : machine === without ? await hasWithout() : () => true;
+          const has =
+            machine === chosen ? isChosen : machine === without ? await hasWithout() : () => true;
           const [files, folders] = [machine.files(), foldersOf(machine)];
-          const kind = random.pick(['make', 'make', 'move', 'move folder', 'move folder', 'delete']);
+          const kind = random.pick([
+            'make',
+            'make',
+            'move',
+            'move folder',
+            'move folder',
+            'delete',
+          ]);
           const [to, file] = [anyFolder(), files.length > 0 ? random.pick(files) : null];
           const made = `${to}/${step}.bin`;
           let moved: { from: string; to: string } | null = null;
           if (kind === 'make' && has(made)) {
-            machine.write(made, Buffer.concat([Buffer.from(`file-0${step}`), noise(random.pick(SIZES), step)]));
+            machine.write(
+              made,
+              Buffer.concat([Buffer.from(`file-0${step}`), noise(random.pick(SIZES), step)]),
+            );
             alive.add(`file-0${step}`);
           } else if (kind === 'move' && file !== null) moved = { from: file, to: made };
           else if (kind === 'delete' && file !== null) {

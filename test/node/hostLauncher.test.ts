@@ -82,7 +82,10 @@ describe('wn on a host', () => {
 
   it('shows why a Node.js doesn’t start', () => {
     script('path/node', 'echo "libatomic.so.1: cannot open shared object file" >&2; exit 127');
-    assert.match(launch(), /but found none, and ~\/path\/node does not start: libatomic\.so\.1: cannot/);
+    assert.match(
+      launch(),
+      /but found none, and ~\/path\/node does not start: libatomic\.so\.1: cannot/,
+    );
     fs.chmodSync(join(home, 'path/node'), 0o644);
     assert.match(launch(), /does not start: .*Permission denied/);
   });

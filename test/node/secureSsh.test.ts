@@ -7,7 +7,11 @@ import ssh2 from 'ssh2';
 import { toHex } from '../../src/core/bytes.js';
 import type { FramedChannel } from '../../src/node/net/framing.js';
 import { formatOpenSshKey, keyPairFromSeed } from '../../src/node/opensshKey.js';
-import { acceptSshChannel, SSH_ALGORITHMS, startSshClientChannel } from '../../src/node/ssh/secureSsh.js';
+import {
+  acceptSshChannel,
+  SSH_ALGORITHMS,
+  startSshClientChannel,
+} from '../../src/node/ssh/secureSsh.js';
 import { describeChannel } from '../conform/channel.js';
 import { rejects } from '../conform/expect.js';
 

@@ -15,7 +15,8 @@ describe('a job whose --after has failed', () => {
       inWorld(async (world) => {
         const { ann, settle } = await startTeam(world, decider);
         await commitAndSync(ann, 'broken', 'yes\n');
-        const submit = (name: string, ...words: string[]) => ann.ok('job', 'submit', '--name', name, ...words);
+        const submit = (name: string, ...words: string[]) =>
+          ann.ok('job', 'submit', '--name', name, ...words);
         await submit('build', '--', 'test', '!', '-e', 'broken');
         await submit('lint', '--', 'false');
         await submit('test', '--after', 'build', '--', 'true');
@@ -24,7 +25,12 @@ describe('a job whose --after has failed', () => {
         await submit('unwanted', '--after', 'build', '--', 'true');
         await ann.run('sync');
         await settle();
-        const cancelled = { test: 'cancelled', ship: 'cancelled', both: 'cancelled', unwanted: 'cancelled' };
+        const cancelled = {
+          test: 'cancelled',
+          ship: 'cancelled',
+          both: 'cancelled',
+          unwanted: 'cancelled',
+        };
         assert.deepEqual(await statesOn(ann), { build: 'failed', lint: 'failed', ...cancelled });
         assert.equal((await ann.ok('job', 'show', 'test')).reason, 'build has failed');
         assert.equal((await ann.ok('job', 'show', 'ship')).reason, 'test was cancelled');
@@ -47,7 +53,17 @@ describe('a job whose --after has failed', () => {
       const eve = await add('eve', 'write,strong,execute');
       await ann.run('job', 'submit', '--name', 'build', '--wait', '--', 'false');
       await eve.run('sync');
-      const { failure } = await eve.run('job', 'submit', '--name', 'test', '--after', 'build', '--wait', '--', 'true');
+      const { failure } = await eve.run(
+        'job',
+        'submit',
+        '--name',
+        'test',
+        '--after',
+        'build',
+        '--wait',
+        '--',
+        'true',
+      );
       assert.equal(failure?.message, 'test: cancelled, build has failed');
       assert.deepEqual((await ann.ok('job', 'retry', 'build')).followers, ['test']);
       await settle();
@@ -62,7 +78,10 @@ describe('a signal to wn job submit --wait', () => {
     inWorld(async (world) => {
       const { ann, looks, settle } = await startTeam(world);
       const messages: string[] = [];
-      for (const [at, words] of [['--name', 'plain'], ['--key', 'keyed']].entries()) {
+      for (const [at, words] of [
+        ['--name', 'plain'],
+        ['--key', 'keyed'],
+      ].entries()) {
         const waiting = ann.start(...WAIT, ...words, '--', 'look', '1000');
         await world.until(() => looks().length > at, 10_000);
         messages.push((await waiting.stop()).failure?.hint ?? '');

@@ -43,8 +43,13 @@ export class ConflictWatch {
   private seenFile = '';
   private pausedUntilMs = -Infinity;
   private notedKeys: ReadonlySet<string> = new Set();
+  private typedOver = 0;
 
-  constructor(private readonly live: LiveWorkspace) {
+  /** `onTypedOver` is called when an edit has closed a conflict, or the user has dismissed one. */
+  constructor(
+    private readonly live: LiveWorkspace,
+    private readonly onTypedOver = (): void => undefined,
+  ) {
     this.task = live.start(() => this.updateIfDue());
     live.signal.addEventListener(
       'abort',
@@ -100,6 +105,9 @@ export class ConflictWatch {
     this.notedKeys = new Set([...update.notes, ...update.questions].map(({ key }) => key));
     if (this.holdKeys.some((key) => !this.notedKeys.has(key))) this.onAnswered();
     this.holdKeys = update.questions.filter((each) => !isAboutSave(each)).map(({ key }) => key);
+    const typedOver = update.notes.filter(({ isTypedOver }) => isTypedOver).length;
+    if (typedOver !== this.typedOver) this.onTypedOver();
+    this.typedOver = typedOver;
     if (update.hasCommitted) live.shared.announce();
     // The desktop may take seconds to answer.
     notifyOfConflicts(context, repository, update).catch((error: unknown) => live.fail(error));

@@ -37,6 +37,7 @@ import {
 } from '../../tree/scan/secretCheck.js';
 import { utf8 } from '../../core/bytes.js';
 import { say } from '../../core/phrase.js';
+import { placeOfSecret } from '../../tree/scan/fileSecrets.js';
 
 /** Null for a decision of the consensus group, and if nothing has changed. */
 export function commitIdOrNull({ commit, strong }: CommitOutcome): string | null {
@@ -84,10 +85,9 @@ function withLineOfSecret(
   const typed = { path: entry.path, isPrivate, pieces: () => [utf8(body)] };
   const earlier: EarlierVersions = () => committedVersions(repository.replica, entry);
   const secret = secretCheckOf(repository.work).inContent(typed, earlier)?.text;
-  const at = secret === undefined ? -1 : body.indexOf(secret);
-  if (at < 0) return error;
+  const line = secret === undefined ? null : placeOfSecret(typed, secret);
+  if (typeof line !== 'number') return error;
   const { message, hint } = error.wording;
-  const line = body.slice(0, at).split('\n').length;
   return new WnError('secret', say`${message}, in line ${line}`, { hint, details: error.details });
 }
 

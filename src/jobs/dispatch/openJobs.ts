@@ -304,7 +304,12 @@ export class OpenJobCache {
   }
 
   /** Adds to `names` the jobs that these changes concern, too. `cancelled` has ids. */
-  private addDependents(names: Set<string>, gone: ReadonlySet<string>, cancelled: ReadonlySet<string>, hasFailed: boolean): void {
+  private addDependents(
+    names: Set<string>,
+    gone: ReadonlySet<string>,
+    cancelled: ReadonlySet<string>,
+    hasFailed: boolean,
+  ): void {
     const hasChanged = (name: string): boolean => names.has(name) || gone.has(name);
     // A script that waits for another job resumes when that job ends.
     for (const [name, { job }] of this.waiting)
@@ -313,7 +318,9 @@ export class OpenJobCache {
     for (const [name, before] of this.stopped) if (hasChanged(before)) names.add(name);
     // A failure ends the jobs that wait for it. An interrupted cancellation leaves children queued.
     for (const [name, { job }] of hasFailed || cancelled.size > 0 ? this.jobs : []) {
-      const isConcerned = cancelled.has(job.parent?.id ?? '') || Object.keys(job.after).some((other) => gone.has(other));
+      const isConcerned =
+        cancelled.has(job.parent?.id ?? '') ||
+        Object.keys(job.after).some((other) => gone.has(other));
       if (job.state === 'queued' && isConcerned) names.add(name);
     }
   }

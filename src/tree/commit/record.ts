@@ -173,6 +173,10 @@ export async function addScanToDraft(
     await writePlaceChoices(input.replica.ports.storage, node, choices);
   const kept = new Set(put.map((entry) => entry.path));
   const nodeOf = (folder: string): NodeId | null => folderAt(recording, folder);
+  // An arrival waits for the commit of an edit (`waitsForCommit`). If the user takes the edit back, none comes.
+  for (const entry of found.restamped)
+    if (entry.type === 'file' && !isUpToDate(input.replica, entry))
+      input.replica.markOutdated(entry.node);
   const changed = [...put, ...found.restamped];
   return {
     put: [...changed, ...fullyTrackedFolderEntries(found.listed, changed, state.entries, nodeOf)],

@@ -1,7 +1,7 @@
 /** The board keeps what isn't saved, and its messages are true. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
@@ -81,6 +81,7 @@ describe('unsaved text and messages on the board', function () {
     const other = new InProcessDevice(join(folder, 'b'), 'ben');
     const ticket = join(folder, 'ticket');
     await device.json(['invite', '--act', 'write', '--via', device.root, '--out', ticket]);
+    mkdirSync(other.root, { recursive: true });
     await other.json(['join', ticket, other.root]);
     other.write('plan.md', '# Plan\n\nWe meet at one.\n');
     await other.json(['commit']);
@@ -250,6 +251,7 @@ describe('unsaved text and messages on the board', function () {
 
   it('keeps a phone’s offline change through a restart, while another program has the usual port', async () => {
     await page.goto(board.phone);
+    await link('Bake').waitFor();
     await openNote('delta');
     await button('Edit text').click();
     await board.stop();
