@@ -1,6 +1,6 @@
 /** The board on a list from `wn init --tasks`, through its HTTP interface. */
 import assert from 'node:assert/strict';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, statSync } from 'node:fs';
 import type * as api from '../../src/board/api.js';
 import { encodeEditVersion } from '../../src/board/common/editVersion.js';
 import { Machine, workspaceOfOne, type Server } from '../commands/machine.js';
@@ -48,6 +48,12 @@ describe('the board of a task list', () => {
   after(async () => {
     await board.stop();
     removeFolder(desk.root);
+  });
+
+  it('has instructions for agents that are no more private than wn.yaml', () => {
+    const modeOf = (path: string) => statSync(`${desk.folder}/${path}`).mode;
+    for (const path of ['AGENTS.md', '.agents/skills/wn-tasks/SKILL.md'])
+      assert.equal(modeOf(path), modeOf('wn.yaml'), path);
   });
 
   it('shows only tasks as cards, whichever field makes the columns', async () => {

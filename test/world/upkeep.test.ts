@@ -103,3 +103,33 @@ describe('a starting point', () => {
       assert.equal(await isMadeBy('sync'), true);
     }));
 });
+
+describe('the tally of open conflicts, which spares idle runs the listing', () => {
+  it('hides no conflict that opens or closes later', () =>
+    inWorld(async (world) => {
+      const ann = await found(world);
+      const copy = join(world.root, 'copy');
+      const write = (port: number, name: string) => {
+        ann.write(name, `port ${port}\n`);
+        fs.writeFileSync(join(copy, name), `port ${port + 1}\n`);
+      };
+      const listed = async () => {
+        for (let run = 0; run < 2; run++) await ann.run('schedule', 'run');
+        return ann.has('WN-CONFLICTS.md') ? ann.read('WN-CONFLICTS.md').match(/^## \S+/gm) : null;
+      };
+      for (const name of ['a.conf', 'b.conf']) ann.write(name, 'port 1\n');
+      await ann.ok('commit', '-m', 'ports');
+      await ann.ok('clone', '.', copy);
+      await ann.ok('remote', 'add', 'copy', copy);
+      for (const [at, name] of ['a.conf', 'b.conf'].entries()) {
+        write(2, name);
+        await ann.ok('commit', '-m', 'here');
+        await ann.ok('-C', copy, 'commit', '-m', 'there');
+        assert.equal((await listed())?.length, at + 1);
+        assert.ok(ann.has('.wn/conflict-tally'));
+      }
+      for (const name of ['a.conf', 'b.conf']) await ann.ok('conflicts', name, '--resolve', 'kept');
+      assert.equal(await listed(), null);
+      assert.equal(ann.has('.wn/conflict-tally'), false);
+    }));
+});

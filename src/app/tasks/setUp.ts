@@ -1,5 +1,12 @@
 /** What `wn init --tasks` writes: the type of a task, and the instructions for coding agents. */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { concat, utf8 } from '../../core/bytes.js';
 import { printText } from '../../core/phrase.js';
@@ -72,11 +79,11 @@ export async function setUpTasks(
     const added = `${before === '' ? '' : '\n\n'}${text}`.replaceAll('\n', eol);
     // `AGENTS.md` is often a link to `CLAUDE.md`.
     const file = existsSync(agents) ? realpathSync(agents) : agents;
-    await replaceFileAtomically(file, concat([bytesToKeep(file, before), utf8(added)]));
+    await writeUserFile(file, concat([bytesToKeep(file, before), utf8(added)]));
   }
   try {
-    ensureFolder(dirname(skill));
-    if (!existsSync(skill)) await replaceFileAtomically(skill, utf8(SKILL_HEAD + text));
+    ensureFolder(dirname(skill), 0o777);
+    if (!existsSync(skill)) await writeUserFile(skill, utf8(SKILL_HEAD + text));
   } catch (error) {
     // Some sandboxes make `.agents` read-only. The skill only repeats `AGENTS.md`.
     if (!isWriteRefused(error)) throw error;
@@ -84,6 +91,14 @@ export async function setUpTasks(
   return [agents, skill]
     .filter((file) => existsSync(file))
     .map((file) => relativeWithSlashes(cwd, file));
+}
+
+/** Unlike `wn`'s own files, it isn't private: it keeps its mode, or gets that of the umask. */
+async function writeUserFile(file: string, bytes: Uint8Array): Promise<void> {
+  const mode = statSync(file, { throwIfNoEntry: false })?.mode;
+  if (mode === undefined) return writeFileSync(file, bytes);
+  await replaceFileAtomically(file, bytes);
+  chmodSync(file, mode);
 }
 
 /** A file doesn't say which code page it has, so its bytes stay. UTF-16 becomes UTF-8. */

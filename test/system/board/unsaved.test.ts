@@ -222,6 +222,9 @@ describe('unsaved text and messages on the board', function () {
     await board.stop();
     await sees(/Offline\./);
     await save('# offline\n\nOn the train.\n');
+    await show('query=Owner%3DANN');
+    await link('Bake').waitFor();
+    await seesNo('Invite Ben');
     board = await BoardProcess.start(device);
     await sees('What you typed here is kept');
     const second = await BoardProcess.start(device);

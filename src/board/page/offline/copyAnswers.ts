@@ -83,7 +83,9 @@ export class CopyAnswers {
     cards: readonly api.CopiedSummary[],
     filter: string,
   ): Promise<api.CopiedSummary[]> {
-    const parts = (filter.match(/(?:"[^"]*"|\S)+/g) ?? []).filter((part) => part !== 'and');
+    const parts = (foldText(filter).match(/(?:"[^"]*"|\S)+/g) ?? []).filter(
+      (part) => part !== 'and',
+    );
     const tests = parts.map((part): ((file: SearchedFile) => boolean) => {
       const [, name, operator, value = ''] = FIELD_TERM.exec(part) ?? [];
       const sought = typedWords(part);
@@ -93,12 +95,15 @@ export class CopyAnswers {
       if (part === 'conflicted') return (file) => file.summary.conflict ?? hasWords(file);
       if (asksForReady(part)) return () => false;
       if (name === undefined) return hasWords;
-      const wanted = foldText(value.replaceAll('"', ''));
+      const wanted = value.replaceAll('"', '');
       const matches = (item: api.Json): boolean =>
         operator === '~'
           ? foldText(wordsOf(item)).includes(wanted)
           : foldText(wordsOf(item)) === wanted;
-      return ({ summary }) => valuesOf(summary, name).some(matches) !== (operator === '!=');
+      return ({ summary }) => {
+        const field = Object.keys(summary.fields).find((each) => foldText(each) === name) ?? name;
+        return valuesOf(summary, field).some(matches) !== (operator === '!=');
+      };
     });
     const read = await this.searchedFiles(cards);
     return cards.filter((_, at) => tests.every((test) => test(read[at]!)));
