@@ -27,6 +27,7 @@ class Team {
   versions: Version[] = [];
   readonly done = new Set<string>();
   readonly #exports = new Map<string, Export>();
+  readonly #killed = new Set<SimMachine>();
   readonly #random: Seeded;
   #names = 0;
 
@@ -59,7 +60,14 @@ class Team {
     this.versions.push({ commit, path, bytes: data.bytes });
   }
 
+  /** A killed sync may have sent commits without their contents. Until it is repeated, the other copy says so. */
   async sync(machine: SimMachine): Promise<void> {
+    for (const other of this.#killed) {
+      if (other === machine) continue;
+      assert.ok([0, 3].includes((await machine.run('sync')).exit));
+      await other.run('sync');
+    }
+    this.#killed.clear();
     await machine.ok('sync');
   }
 
@@ -96,6 +104,7 @@ class Team {
       ['pull', '--old-versions'],
     ]);
     const command = machine.start(...line);
+    if (line[0] === 'sync') this.#killed.add(machine);
     await this.world.advance(this.#random.int(1, 60));
     await (this.#random.bool() ? command.kill() : machine.reboot());
   }
@@ -134,7 +143,7 @@ class Team {
   }
 
   async #syncAll(): Promise<void> {
-    for (const machine of [...this.machines, this.machines[0]]) await machine.ok('sync');
+    for (const machine of [...this.machines, this.machines[0]]) await this.sync(machine);
   }
 
   async #checkVersionsAt(machine: SimMachine): Promise<void> {
