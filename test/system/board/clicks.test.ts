@@ -272,7 +272,9 @@ describe('clicks on the board', function () {
           const url = route.request().url();
           if (url.endsWith('/answer')) jobs.shift();
           if (url.includes('pairing')) pairing = url.endsWith('/cancel') ? null : words;
-          return route.fulfill({ json: { claims: [], jobs, devices: [], pending: [], pairing } });
+          return route.fulfill({
+            json: { claims: [], triggers: [], jobs, devices: [], pending: [], pairing },
+          });
         });
         await show('view=work');
         await twice(button('Yes'), ['jobs answer'], 'went to a.');
