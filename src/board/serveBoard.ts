@@ -22,7 +22,7 @@ import { BOARD_PORT_MIN, BOARD_PORTS, GROUP_POLL_INTERVAL_MS } from '../core/lim
 import { printText, say, type UserText } from '../core/phrase.js';
 import { interfaceAddresses, INTERFACES_HIDDEN } from '../node/net/interfaces.js';
 import { issueGuestTicket } from './guestAddress.js';
-import { RunningBoard } from './runningBoard.js';
+import { BoardLocator } from './locator.js';
 import {
   BoardServer,
   type BoardListenOptions,
@@ -72,10 +72,10 @@ export async function serveBoard(
   const { replica, location } = repository;
   const { seed } = await deviceKey(context, location);
   const { path, port: usual } = stableAddress(seed, replica.ws);
-  using running = new RunningBoard(replica.ports.storage, context.clock, seed);
+  using locator = new BoardLocator(replica.ports.storage, context.clock, seed);
   // A board under a claim makes its changes under that claim, so it can't stand in for another.
   const isUnderClaim = tokenFromFlagOrEnv(context, repository, undefined) !== undefined;
-  const other = isUnderClaim ? null : await running.findOther();
+  const other = isUnderClaim ? null : await locator.findOther();
   if (other !== null && port === null && phone === null)
     return ready({ address: `${other.origin}${path}?key=${other.key}`, isOfOther: true });
 
@@ -85,7 +85,7 @@ export async function serveBoard(
   const guests = new GuestSessions(live, own.news, own.catalog, own.group.decider);
   const enterAsOwn = (): Promise<BoardSession> => Promise.resolve(own);
   const signIn = new BrowserSessions<BoardSession>(context.clock, path, (key) =>
-    running.accepts(key) ? enterAsOwn : null,
+    locator.accepts(key) ? enterAsOwn : null,
   );
   const siteAt = (asked: string): Promise<WorkspaceSite | null> =>
     Promise.resolve(asked.startsWith(path) ? { path, signIn } : null);
@@ -103,7 +103,7 @@ export async function serveBoard(
     const ports = port === null ? [usual, 0] : [port];
     const advice = 'give a free port: --port N';
     const here = await listen({ host: LOOPBACK, ports, advice });
-    await running.announce(here);
+    await locator.announce(here);
     const address = `${here}${path}?key=${signIn.makeKey(enterAsOwn)}`;
     if (phone === null) await ready({ address });
     else {

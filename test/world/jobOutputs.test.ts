@@ -261,7 +261,10 @@ describe('a job that can’t go on', () => {
       await ann.ok('job', 'submit', '--name', 'first', '--', 'exit', '5');
       await ann.ok('job', 'submit', '--name', 'next', '--after', 'first', '--', 'true');
       const { exit, result } = await ann.run('job', 'wait', 'first', 'next');
-      assert.deepEqual([exit, result.items.map(({ state }) => state)], [5, ['failed', 'cancelled']]);
+      assert.deepEqual(
+        [exit, result.items.map(({ state }) => state)],
+        [5, ['failed', 'cancelled']],
+      );
       for (const name of ['first', 'next']) {
         await ann.ok('mv', `jobs/${name}.md`, `jobs/${name}-2.md`);
         const { failure } = await ann.run('job', 'wait', `${name}-2`);

@@ -5,13 +5,13 @@
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { utf8 } from '../core/bytes.js';
+import { decodeCheckedJson, encodeCheckedJson } from '../core/encoding/checkedJson.js';
 import { BOARD_SIGN_IN_LINK_MS } from '../core/limits.js';
 import type { Clock, Storage } from '../core/ports.js';
-import { readJsonCache } from '../sync/remoteFiles.js';
 
 /** The board that holds the lock has written the record. */
 const LOCK_PATH = 'board.lock';
-const RECORD_PATH = 'board.json';
+const RECORD_PATH = 'board';
 
 interface BoardRecord {
   readonly origin: string;
@@ -19,7 +19,7 @@ interface BoardRecord {
   readonly run: string;
 }
 
-export class RunningBoard implements Disposable {
+export class BoardLocator implements Disposable {
   private readonly run = randomBytes(16).toString('base64url');
   private release: (() => void) | null = null;
 
@@ -34,8 +34,8 @@ export class RunningBoard implements Disposable {
   async findOther(): Promise<{ readonly origin: string; readonly key: string } | null> {
     this.release = await this.storage.lock(LOCK_PATH);
     if (this.release !== null) await this.storage.remove(RECORD_PATH);
-    const other = await readJsonCache<BoardRecord>(this.storage, RECORD_PATH);
-    if (other == null) return null;
+    const other = decodeCheckedJson(this.storage.readSync(RECORD_PATH)) as BoardRecord | null;
+    if (other === null) return null;
     const terms = `${this.clock.wallMs() + BOARD_SIGN_IN_LINK_MS}.${randomBytes(8).toString('hex')}`;
     return { origin: other.origin, key: this.signed(other.run, terms) };
   }
@@ -44,7 +44,7 @@ export class RunningBoard implements Disposable {
   async announce(origin: string): Promise<void> {
     if (this.release === null) return;
     const record: BoardRecord = { origin, run: this.run };
-    await this.storage.replace(RECORD_PATH, utf8(JSON.stringify(record)));
+    await this.storage.replace(RECORD_PATH, encodeCheckedJson(record));
   }
 
   /** True for a key that `findOther` has made for this board, and that isn't too old. */
