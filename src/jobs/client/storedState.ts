@@ -9,8 +9,9 @@ import type { Replica } from '../../repo/replica.js';
 import { describeMoment, STORED_MOMENT_CODEC, type StoredMoment } from '../../repo/tags/api.js';
 import { splitPath } from '../../tree/paths/names.js';
 import { JOBS_FOLDER, type JobStateSpec } from '../model/job.js';
-
-const ID_CHARS = 10;
+import { SHORT_ID_CHARS } from '../../tree/history/undoMessage.js';
+import { idOfCommit } from '../../app/results/revisionId.js';
+import { secretsInText } from '../../core/text/secretPatterns.js';
 
 /** `typed` is the revision as the user gave it. All commits made here must be flushed. Throws `usage`. */
 export function stateSpecOf(
@@ -33,8 +34,15 @@ function checkOutputPath(path: string): void {
   });
 }
 
+/**
+ * The random characters may look like a token, and would then be masked or refused. Spaces prevent that,
+ * and a reader of Base64 skips them.
+ */
 export function encodeStoredState(moment: StoredMoment): string {
-  return Buffer.from(encodeCanonical(STORED_MOMENT_CODEC.encode(moment))).toString('base64url');
+  const text = Buffer.from(encodeCanonical(STORED_MOMENT_CODEC.encode(moment))).toString(
+    'base64url',
+  );
+  return secretsInText(text).length === 0 ? text : text.replace(/.{12}(?=.)/g, '$& ');
 }
 
 /** The id of the commit that has submitted a job. As a revision, it names the files that its author had. */
@@ -48,13 +56,11 @@ export function submissionRevision({ view, history, strong }: Replica, node: Nod
 }
 
 /** `HEAD` will soon mean something else. */
-function lastingName({ history }: Replica, revision: Revision): string | null {
+function lastingName(replica: Replica, revision: Revision): string | null {
   const { tag } = revision;
-  if (tag !== undefined) return showId(tag.state.id).slice(0, ID_CHARS);
+  if (tag !== undefined) return showId(tag.state.id).slice(0, SHORT_ID_CHARS);
   const commit = commitOfRevision(revision);
-  return (
-    commit && showId('at' in commit ? commit.request : history.commit(commit).id).slice(0, ID_CHARS)
-  );
+  return commit && idOfCommit(replica, commit).slice(0, SHORT_ID_CHARS);
 }
 
 /** Throws `invalid`. */
