@@ -21,11 +21,12 @@ const WN = join(import.meta.dirname, '../bin/wn.js');
 const DEPLOY =
   'wn deploy dist --to site --build "$BUILD" --tag canary --tag live --ticket env:WN_TICKET';
 const TAGS = ['canary', 'live'];
+const BOTH_TAGS = TAGS.map((tag) => `--tag ${tag}`).join(' ');
 const CHANGED = 10;
 const RUNS = 5;
 
 /** Each figure of a history is the median of so many jobs. */
-const ROUNDS = 3;
+const ROUNDS = 5;
 /** A real anchor has dropped its caches before the next job comes. */
 const PAUSE_MS = 11_000;
 const BATCH = 100;
@@ -176,61 +177,86 @@ function writeSmallPages(folder: string, build: number, pages: number): void {
 const KINDS = ['release', 'promotion', 'undo'] as const;
 type RoundCosts = Record<(typeof KINDS)[number], JobCost[]>;
 
-async function historyRows(folder: string, releases: number, pages: number): Promise<Row[]> {
-  const site = new Site(folder, WN);
-  let last = 0;
-  const job = async (words: string): Promise<JobCost> => {
-    await setTimeout(PAUSE_MS);
-    return site.job(`wn deploy ${words} ${FLAGS}`, last, (dist) =>
-      writeSmallPages(dist, last, pages),
-    );
-  };
-  const both = TAGS.map((tag) => `--tag ${tag}`).join(' ');
-  const release = (tags: string): Promise<JobCost> => {
-    last += 1;
-    return job(`dist --to site --build "$BUILD" ${tags}`);
-  };
-  /** Spares the start of a process for the releases that aren't measured. */
-  const releaseInOneProcess = async (count: number): Promise<void> => {
-    const builds = Array.from({ length: count }, () => ++last);
+/** A site that has had a number of releases, and measures the jobs that come next. */
+class History {
+  readonly site: Site;
+  readonly costs: RoundCosts = { release: [], promotion: [], undo: [] };
+  private lastBuild = 0;
+  private rested: Promise<void> = Promise.resolve();
+
+  constructor(
+    folder: string,
+    private readonly pages: number,
+  ) {
+    this.site = new Site(folder, WN);
+  }
+
+  /** Releases in one process, which spares a start for each of the releases that aren't measured. */
+  async growTo(releases: number): Promise<void> {
     const lineOf = (build: number): string =>
-      `deploy dist/${build} --to site --build ${build} ${both} ${FLAGS}\n`;
-    await site.job('wn batch < dist/lines', last, (dist) => {
-      mkdirSync(dist);
-      for (const build of builds) writeSmallPages(join(dist, `${build}`), build, pages);
-      writeFileSync(join(dist, 'lines'), builds.map(lineOf).join(''));
-    });
-  };
-  const measureAt = async (number: number): Promise<RoundCosts> => {
-    const costs: RoundCosts = { release: [], promotion: [], undo: [] };
-    while (last < number - 1) await releaseInOneProcess(Math.min(BATCH, number - 1 - last));
-    for (let round = 0; round < ROUNDS; round++) costs.release.push(await release(both));
-    for (let round = 0; round < ROUNDS; round++) {
-      await release('--tag canary');
-      costs.promotion.push(await job('--build "$BUILD"'));
-      costs.undo.push(await job(`--undo "$BUILD" ${both}`));
+      `deploy dist/${build} --to site --build ${build} ${BOTH_TAGS} ${FLAGS}\n`;
+    while (this.lastBuild < releases) {
+      const length = Math.min(BATCH, releases - this.lastBuild);
+      const builds = Array.from({ length }, () => ++this.lastBuild);
+      await this.site.job('wn batch < dist/lines', this.lastBuild, (dist) => {
+        mkdirSync(dist);
+        for (const build of builds) writeSmallPages(join(dist, `${build}`), build, this.pages);
+        writeFileSync(join(dist, 'lines'), builds.map(lineOf).join(''));
+      });
     }
-    return costs;
-  };
-  const MEASURES: Readonly<Record<string, readonly [(cost: JobCost) => number, string]>> = {
-    'the runner’s CPU time': [({ cpuMs }) => cpuMs, 'ms'],
-    'the runner’s memory': [({ rssMiB }) => rssMiB, 'MiB'],
-    traffic: [({ bytes }) => bytes / 1_000, 'KB'],
-    'the anchor’s CPU time': [({ anchorCpuMs }) => anchorCpuMs, 'ms'],
-  };
+    this.rested = setTimeout(PAUSE_MS);
+  }
+
+  release(tags: string): Promise<JobCost> {
+    this.lastBuild += 1;
+    return this.deploy(`dist --to site --build "$BUILD" ${tags}`);
+  }
+
+  async deploy(words: string): Promise<JobCost> {
+    await this.rested;
+    const cost = await this.site.job(`wn deploy ${words} ${FLAGS}`, this.lastBuild, (dist) =>
+      writeSmallPages(dist, this.lastBuild, this.pages),
+    );
+    this.rested = setTimeout(PAUSE_MS);
+    return cost;
+  }
+}
+
+const MEASURES: Readonly<Record<string, readonly [(cost: JobCost) => number, string]>> = {
+  'the runner’s CPU time': [({ cpuMs }) => cpuMs, 'ms'],
+  'the runner’s memory': [({ rssMiB }) => rssMiB, 'MiB'],
+  traffic: [({ bytes }) => bytes / 1_000, 'KB'],
+  'the anchor’s CPU time': [({ anchorCpuMs }) => anchorCpuMs, 'ms'],
+};
+
+/** A young site and an old one take turns, so that a change of the machine's load hits both alike. */
+async function historyRows(folder: string, releases: number, pages: number): Promise<Row[]> {
+  const early = new History(join(folder, 'early'), pages);
+  const late = new History(join(folder, 'late'), pages);
+  const both = [early, late];
   try {
-    await site.start([]);
-    const [early, late] = [await measureAt(EARLY_RELEASE), await measureAt(releases)];
+    for (const { site } of both) await site.start([]);
+    await late.growTo(releases - 1);
+    await early.growTo(EARLY_RELEASE - 1);
+    for (let round = 0; round < ROUNDS; round++) {
+      for (const each of both) each.costs.release.push(await each.release(BOTH_TAGS));
+    }
+    for (let round = 0; round < ROUNDS; round++) {
+      for (const each of both) await each.release('--tag canary');
+      for (const each of both) each.costs.promotion.push(await each.deploy('--build "$BUILD"'));
+      for (const each of both)
+        each.costs.undo.push(await each.deploy(`--undo "$BUILD" ${BOTH_TAGS}`));
+    }
     return KINDS.flatMap((kind) =>
       Object.entries(MEASURES).map(([name, [pick, unit]]) => {
-        const [first, now] = [early, late].map((costs) => median(costs[kind].map(pick)));
+        const [first, now] = both.map(({ costs }) => median(costs[kind].map(pick)));
         const measure = `${kind} at release ${releases} of ${pages} pages: ${name}`;
         const before = `at release ${EARLY_RELEASE}: ${Math.round(first!)} ${unit}`;
         return row(measure, `${Math.round(now!)} ${unit}`, before, now! / first!);
       }),
     );
   } finally {
-    await site.stop();
+    for (const { site } of both) await site.stop();
   }
 }
 
