@@ -14,6 +14,7 @@ import { key, type Tables } from './index/tables.js';
 import type { View } from './view.js';
 import { mayHaveOtherSpelling } from '../core/text/nameKey.js';
 import { spellingInView } from './spelling.js';
+import { isAtOrIn } from './past/pathKeys.js';
 
 export const WITHOUT = 'receive.without';
 export const ONLY = 'receive.only';
@@ -59,7 +60,7 @@ export class OmittedFolders {
     const named = parseFolderList(settingOf(config, WITHOUT)) ?? [];
     const moved = (config.omittedFolders ?? []).flatMap(({ path, node }) => {
       const now = node !== null && named.includes(path) ? view.pathOf(node) : null;
-      return now === null || named.some((folder) => isWithin(now, folder)) ? [] : [now];
+      return now === null || named.some((folder) => isAtOrIn(now, folder)) ? [] : [now];
     });
     const stored = named.map((path) =>
       isNamedAsWritten(config, path) ? path : spellingInView(view, path),
@@ -104,7 +105,7 @@ export class OmittedFolders {
   folderOf({ path, type }: { readonly path: string; readonly type: string }): string | null {
     const folder = type === 'folder' ? path : path.slice(0, Math.max(0, path.lastIndexOf('/')));
     return (
-      this.unchosenFolderOf(folder) ?? this.named.find((each) => isWithin(folder, each)) ?? null
+      this.unchosenFolderOf(folder) ?? this.named.find((each) => isAtOrIn(folder, each)) ?? null
     );
   }
 
@@ -162,7 +163,7 @@ export class OmittedFolders {
   }
 
   private isChosen(folder: string): boolean {
-    return this.chosen.some((chosen) => isWithin(folder, chosen));
+    return this.chosen.some((chosen) => isAtOrIn(folder, chosen));
   }
 
   /** The topmost folder on this path that is neither chosen nor above a chosen one. */
@@ -199,8 +200,4 @@ export class MissingFolderError extends WnError {
     const [folder] = new OmittedFolders(source).missing;
     return folder === undefined ? null : new MissingFolderError(folder);
   }
-}
-
-function isWithin(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(`${folder}/`);
 }

@@ -58,15 +58,10 @@ async function listedSaves({ own, replica }: Repository): Promise<readonly Stale
   const committed = listStaleSaves(replica).map((save) => staleSaveResult(replica, save));
   const { storage } = replica.ports;
   if (readHeldSaves(storage).length + replacedBasesOfAnyAge(storage).size === 0) return committed;
-  const places = {
-    replica,
-    dir: own.dir,
-    state: await own.treeState(),
-    schema: own.schemaInForce(),
-  };
+  const state = await own.treeState();
   // Only a held save can be renamed, and finding its new name takes a scan.
   const { changes = [] } = readHeldSaves(storage).length > 0 ? await own.status() : {};
-  const held = findOldBufferSaves(places, undefined, { changes }).filter(isHeld);
+  const held = findOldBufferSaves(own, state, undefined, { changes }).filter(isHeld);
   return [...held.map(heldSaveResult), ...committed];
 }
 

@@ -3,7 +3,7 @@ import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
-import type { StoredMoment } from '../../repo/tags/api.js';
+import { type StoredMoment, describePresent } from '../../repo/tags/api.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import {
   commitExactFiles,
@@ -20,7 +20,6 @@ import type { ServerWait, WaitResult } from '../delivery/verdict.js';
 import { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { capForTags, moveTag } from '../history/moveTag.js';
-import { presentMoment } from '../history/tagStates.js';
 import { waitInCopy } from '../history/waitForServers.js';
 import { catchUpFully } from '../remotes/catchUp.js';
 import { fetchBlobsOrThrow } from '../remotes/oldVersions.js';
@@ -239,10 +238,12 @@ export class DeployInCopy implements DeployRoute {
     const [{ replica }, work] = [this.repository, await this.workCopy()];
     // One lock, so that no received edit comes in between.
     const moment = await replica.transact(async () => {
-      const own = present(openState(replica, await presentMoment(replica)));
+      await replica.flush(null);
+      const own = present(openState(replica, describePresent(replica)));
       const paths = differingPaths(own, wanted);
       if (paths.length > 0) await commitExactFiles(work, wanted, paths, message, 'forTag');
-      const between = await presentMoment(replica);
+      await replica.flush(null);
+      const between = describePresent(replica);
       if (paths.length > 0) await commitExactFiles(work, own, paths, RESTORING_MESSAGE, 'afterTag');
       return between;
     }, work.lockTimeoutMs);

@@ -5,7 +5,7 @@
 import { WnError } from '../../core/errors.js';
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { saltAfterMark } from '../../core/model/saltMarks.js';
+import { hasSaltMark } from '../../core/model/saltMarks.js';
 import { say } from '../../core/phrase.js';
 import { decodeText, encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
@@ -164,9 +164,7 @@ export class ReleaseCommits {
       if (!includes(later, ref)) continue;
       const mark = this.marks.getOrInsertComputed(commitKey(ref), () => {
         const groups = replica.fold.groups.of(replica.history.commit(ref));
-        return RELEASE_MARKS.find((each) =>
-          groups.some((it) => it && saltAfterMark(it.salt, each)),
-        );
+        return RELEASE_MARKS.find((each) => hasSaltMark(groups, each));
       });
       const isTagged = includes(tagged, ref);
       yield { ref, mark, isTagged };

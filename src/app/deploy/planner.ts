@@ -4,14 +4,9 @@
  */
 import { orNull } from '../../core/errors.js';
 import { firstFew } from '../../core/text/firstFew.js';
-import { currentStateOf, type StateAtMoment } from '../../repo/past/api.js';
+import type { StateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import {
-  describeMoment,
-  type StoredMoment,
-  type TagPlace,
-  type TagState,
-} from '../../repo/tags/api.js';
+import type { StoredMoment, TagPlace, TagState } from '../../repo/tags/api.js';
 import { exactFilesOf, type ExactFiles } from '../../tree/commit/exactFiles.js';
 import { LOCK_FILE } from '../../tree/follow/moveRecord.js';
 import { changesFile, type PathChange } from '../../tree/history/changedPaths.js';
@@ -145,12 +140,6 @@ export class Planner {
 
   warn(text: string): void {
     this.notes.push({ text, isWarning: true });
-  }
-
-  /** All commits made here must be flushed. */
-  present(): StoredMoment {
-    const { frontier, strongIndex } = currentStateOf(this.replica);
-    return describeMoment(this.replica, { frontier, strongIndex, time: 0n, strong: null });
   }
 
   /**

@@ -2,7 +2,6 @@
 import { secretsInText } from '../../core/text/secretPatterns.js';
 import { hasCode, WnError } from '../../core/errors.js';
 import {
-  currentStateOf,
   nodeOpsInCommits,
   plainMomentsOf,
   stateAtMomentSync,
@@ -17,9 +16,9 @@ import {
   findTag,
   listTags,
   placesOfTag,
-  type StoredMoment,
   type Tag,
   type TagState,
+  describePresent,
 } from '../../repo/tags/api.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { hashOfFiles, missingBlobs, openTag } from '../../tree/text/taggedFiles.js';
@@ -127,15 +126,9 @@ export function shownState(repository: Repository, order: TagFlags): Promise<Sta
 
 /** The state of the committed files. Call it under the lock. */
 async function presentState(replica: Replica): Promise<TagState> {
-  const moment = await presentMoment(replica);
-  return replica.progress.interruptible(() => ({ id: hashOfFiles(replica), ...moment }));
-}
-
-/** Like `presentState`, without the hash, which reads all files. */
-export async function presentMoment(replica: Replica): Promise<StoredMoment> {
   await replica.flush(null);
-  const { frontier, strongIndex } = currentStateOf(replica);
-  return describeMoment(replica, { frontier, strongIndex, time: 0n, strong: null });
+  const moment = describePresent(replica);
+  return replica.progress.interruptible(() => ({ id: hashOfFiles(replica), ...moment }));
 }
 
 function listed(paths: readonly string[]): string {

@@ -10,7 +10,7 @@ import { currentStateOf } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isTagPlace, movesOfTag, type TagState } from '../../repo/tags/api.js';
 import { openState } from '../../tree/text/taggedFiles.js';
-import { saltAfterMark } from '../../core/model/saltMarks.js';
+import { hasSaltMark } from '../../core/model/saltMarks.js';
 import type { CommitRef } from '../../repo/history/api.js';
 
 const PATHS_NAMED_MAX = 20;
@@ -54,7 +54,7 @@ export function sumUpUnreleased(
   changes: readonly PathChange[],
 ): FileDifferences | null {
   const isAfterTag = (ref: CommitRef): boolean =>
-    fold.groups.of(history.commit(ref)).some((it) => it && saltAfterMark(it.salt, 'afterTag'));
+    hasSaltMark(fold.groups.of(history.commit(ref)), 'afterTag');
   const isKept = ({ before, after }: PathChange): boolean =>
     after === null && before !== null && view.record(before.node).deletes.some(isAfterTag);
   return sumUp(changes.filter((change) => !isKept(change)));

@@ -40,6 +40,7 @@ import {
   onlyInCopy,
   type PlannedCommit,
   type SentEvidence,
+  type RunOfJob,
 } from '../runnerHost/deployCalls.js';
 import { notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { invocationOf } from '../workspace/invocation.js';
@@ -51,8 +52,6 @@ import { fillAsPlanned } from './plannedCommits.js';
 import { verifyEvidence } from './signedMoves.js';
 import { waitAtAnchors } from './waitAtAnchors.js';
 import { isRefusedForRoom } from '../../core/model/room.js';
-
-type RunOfJob = Omit<RunnerQuestion<'planTurn'>, 'token'>;
 
 /** A commit that the job has checked, and not yet signed. */
 interface CheckedCommit extends Pick<PlannedCommit, 'place'> {

@@ -60,7 +60,7 @@ import { reportStoreOf } from '../../sync/reports/store.js';
 import { refusalOfState, rolloutNow } from '../delivery/rollout.js';
 import { shippedByMove } from '../history/unreleased.js';
 import { FileCursor, type PathRead } from './fileCursor.js';
-import { onlyInCopy } from './deployCalls.js';
+import { onlyInCopy, type RunOfJob } from './deployCalls.js';
 import { addReceipts } from './deployEvidence.js';
 import { DeployPlanner, type CommitPlanner } from './planDeploy.js';
 import {
@@ -428,7 +428,7 @@ class RunnerSession implements Handlers {
   };
 
   private async planDeploy<Answer>(
-    job: Omit<RunnerQuestion<'planTurn'>, 'token'>,
+    job: RunOfJob,
     limits: CallOptions,
     plan: (planner: DeployPlanner) => Answer,
   ): Promise<Answer> {

@@ -50,6 +50,8 @@ const RUN = {
   as: nullable(text('name')),
 };
 
+export type RunOfJob = { readonly [Key in keyof typeof RUN]: Decoded<(typeof RUN)[Key]> };
+
 const FILES = list(
   'files',
   record('file', {

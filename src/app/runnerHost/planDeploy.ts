@@ -5,7 +5,7 @@ import { printText, type Invocation } from '../../core/phrase.js';
 import type { Value } from '../../crdt/value.js';
 import { currentStateOf, momentOfCommit } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { describeMoment, type StoredMoment } from '../../repo/tags/api.js';
+import { describeMoment, type StoredMoment, describePresent } from '../../repo/tags/api.js';
 import type { HeldReport } from '../../sync/reports/store.js';
 import { differingPaths, type ExactFiles } from '../../tree/commit/exactFiles.js';
 import { CLAIM_AGAIN } from '../group/requests/refusals.js';
@@ -19,11 +19,9 @@ import { moveOfCommit, planFolderReturn } from '../deploy/returns.js';
 import { planReturn } from '../deploy/route.js';
 import { nodeOfToken } from '../group/requests/claimsHere.js';
 import type { RunnerAnswer, RunnerQuestion } from './calls.js';
-import { NEEDS_COPY_REASON, onlyInCopy, type PlannedCommit } from './deployCalls.js';
+import { NEEDS_COPY_REASON, onlyInCopy, type PlannedCommit, type RunOfJob } from './deployCalls.js';
 import { EvidenceCollector, type OpenEvidence } from './deployEvidence.js';
 import { roomBytesOf } from './takeBuild.js';
-
-type RunOfJob = Omit<RunnerQuestion<'planTurn'>, 'token'>;
 
 /** Plans the ops in the job's next commit. */
 export type CommitPlanner = (
@@ -111,7 +109,7 @@ export class DeployPlanner {
           const commit = this.commitOf({ wanted, paths, message }, new Map(), true)!;
           return answer({ step: 'interim', commit });
         }
-        moment = paths.length === 0 ? planner.present() : this.momentAt(interims.shift()!);
+        moment = paths.length === 0 ? describePresent(replica) : this.momentAt(interims.shift()!);
       }
     }
   }

@@ -31,17 +31,12 @@ export async function oldBuffersForGroup(
   under: readonly string[] | undefined,
 ): Promise<readonly OldBufferSave[]> {
   const { own, replica } = repository;
-  const places = {
-    replica,
-    dir: own.dir,
-    state: await own.treeState(),
-    schema: own.schemaInForce(),
-  };
+  const state = await own.treeState();
   const saves = new Map<string, OldBufferSave>();
-  const changes = await changesWithMoves(own, under, places.state);
+  const changes = await changesWithMoves(own, under, state);
   for (const save of await compareSaves(repository, under, changes))
     if (save.mayBeOldBuffer || (await lowersCounter(repository, save))) saves.set(save.path, save);
-  for (const save of findOldBufferSaves(places, under, { isStrong: true, changes }))
+  for (const save of findOldBufferSaves(own, state, under, { isStrong: true, changes }))
     saves.set(save.path, save);
   if (saves.size === 0) return [];
   const raced = await nodesWithRaceNotes(replica.ports.storage);

@@ -16,17 +16,11 @@ export async function askAboutSaves(
 ): Promise<Pick<CommitOptions, 'staleSaveAnswers'>> {
   if (!context.interactive) return {};
   const { stderr, prompter } = context;
-  const { own, replica } = repository;
-  const places = {
-    replica,
-    dir: own.dir,
-    state: await own.treeState(),
-    schema: own.schemaInForce(),
-  };
+  const { own } = repository;
   const staleSaveAnswers = new Map<string, boolean>();
   const saves = isStrong
     ? await oldBuffersForGroup(repository, under)
-    : findOldBufferSaves(places, under);
+    : findOldBufferSaves(own, await own.treeState(), under);
   for (const save of saves) {
     const { path, dropped, revived } = save;
     const warning = `${path} lacks changes of another device. Your editor may have shown an old version.`;

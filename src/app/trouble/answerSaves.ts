@@ -79,13 +79,9 @@ export async function answerUncommitted(
   const { changes } = await own.status(undefined, state);
   const { needStrong } = await strongChangesAmong(own, changes);
   const isForGroup = new Set(needStrong.map(({ path }) => path));
-  const ordinary = findOldBufferSaves(
-    { replica, dir: own.dir, state, schema: own.schemaInForce() },
-    [under],
-    {
-      changes,
-    },
-  ).filter(({ path }) => !isForGroup.has(path));
+  const ordinary = findOldBufferSaves(own, state, [under], { changes }).filter(
+    ({ path }) => !isForGroup.has(path),
+  );
   const staleSaveAnswers = new Map(ordinary.map(({ path }) => [path, false]));
   const others = (await oldBuffersForGroup(repository, [under])).filter(
     ({ path }) => !staleSaveAnswers.has(path),

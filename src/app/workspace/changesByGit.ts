@@ -14,7 +14,12 @@ import { say } from '../../core/phrase.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { readText } from '../../node/disk/readFile.js';
 import { foldersAbove } from '../../node/disk/paths.js';
-import { gitIndexTimesMs, gitOutputOrNull, isGitWriting } from '../../node/workDir/gitCheckout.js';
+import {
+  gitIndexTimesMs,
+  gitOutputOrNull,
+  isGitWriting,
+  listedByGit,
+} from '../../node/workDir/gitCheckout.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { SCHEMA_PATH } from '../../tree/fields/committedSchema.js';
 import { readWithHandles } from '../../tree/fields/handles.js';
@@ -121,12 +126,10 @@ function removedTasks(
   cleaned: CleanedTasks | undefined,
 ): readonly HeldPath[] {
   if (tasks.length === 0) return [];
-  const listed = (...args: readonly string[]): readonly string[] =>
-    gitOutputOrNull(location.root, args)?.split('\0') ?? [];
   const filesOf = (commit: string): readonly string[] =>
-    listed('ls-tree', '-r', '-z', '--name-only', commit);
+    listedByGit(location.root, 'ls-tree', '-r', '-z', '--name-only', commit);
   const putAway = new Set(PUT_AWAY.flatMap(filesOf));
-  const tracked = new Set([...listed('ls-files', '-z'), ...filesOf('HEAD')]);
+  const tracked = new Set([...listedByGit(location.root, 'ls-files', '-z'), ...filesOf('HEAD')]);
   // `wn rm` may have committed the delete already.
   const untracked = tasks.filter(
     ({ node, path }) => !tracked.has(path) && work.replica.view.pathOf(node) !== null,
@@ -147,8 +150,8 @@ function editsInGitsCopy({ location: { root, seenFrom } }: Checkout): readonly H
   if (seenFrom === undefined || pathInside(root, seenFrom.folder) === '') return [];
   const { top, folder } = seenFrom;
   const options = ['--porcelain', '-z', '--no-renames', '--untracked-files=all', '--ignored'];
-  const listed = existsSync(folder) ? gitOutputOrNull(folder, ['status', ...options, '.']) : null;
-  return (listed?.match(/[^\0]+/g) ?? []).flatMap((line) => {
+  const listed = existsSync(folder) ? listedByGit(folder, 'status', ...options, '.') : [];
+  return listed.flatMap((line) => {
     const copy = join(top, line.slice('XY '.length));
     const path = relativeWithSlashes(folder, copy);
     if (!path.endsWith('.md') && path !== SCHEMA_PATH) return [];

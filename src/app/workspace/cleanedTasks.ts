@@ -5,7 +5,7 @@
  */
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { gitOutputOrNull } from '../../node/workDir/gitCheckout.js';
+import { gitOutputOrNull, listedByGit } from '../../node/workDir/gitCheckout.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { STATUS } from '../../tree/fields/taskRules.js';
 import { joinPath, parentPath } from '../../tree/paths/names.js';
@@ -77,7 +77,7 @@ export class CleanedTasks {
     missing: readonly TreeEntry[],
   ): readonly TreeEntry[] {
     const listed = (...args: readonly string[]): readonly string[] =>
-      gitOutputOrNull(this.root, ['--literal-pathspecs', ...args])?.match(/[^\0]+/g) ?? [];
+      listedByGit(this.root, '--literal-pathspecs', ...args);
     const tracked = new Set(listed('ls-files', '-z', '--', folder || '.'));
     const untracked = missing.filter(({ path }) => !tracked.has(path));
     if (tracked.size === 0 || untracked.length === 0) return [];

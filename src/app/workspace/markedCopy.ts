@@ -15,7 +15,7 @@ import { orNull } from '../../core/errors.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { ensureFolderDurably, TEMP_PREFIX } from '../../node/disk/durable.js';
 import { withFileErrors } from '../../node/disk/faults.js';
-import { gitOutputOrNull } from '../../node/workDir/gitCheckout.js';
+import { gitOutputOrNull, listedByGit } from '../../node/workDir/gitCheckout.js';
 import { openWorkDir } from '../../node/workDir/workDir.js';
 import { findChanges } from '../../tree/commit/findChanges.js';
 import { WorkCopy, type CommitOptions, type CommitOutcome } from '../../tree/commit/workCopy.js';
@@ -136,7 +136,9 @@ export class MarkedCopy extends WorkCopy {
     if (arriving.length === 0 && state.lastNumber === this.checkedRecord) return false;
     this.checkedRecord = state.lastNumber;
     const files = [...state.entries.values(), ...arriving].filter(({ type }) => type !== 'folder');
-    const tracked = new Set(files.length === 0 ? [] : this.listedByGit('ls-files', '-z'));
+    const tracked = new Set(
+      files.length === 0 ? [] : listedByGit(this.location.root, 'ls-files', '-z'),
+    );
     return files.some(({ path }) => !tracked.has(path));
   }
 
@@ -159,7 +161,7 @@ export class MarkedCopy extends WorkCopy {
 
   private sparedPaths(state: TreeState): SparedPaths {
     const { location, replica, dir } = this;
-    const inIndex = this.listedByGit('ls-files', '-z');
+    const inIndex = listedByGit(this.location.root, 'ls-files', '-z');
     const bornMs = dir.stat('')?.birthtimeMs ?? 0;
     // `git clean` leaves the files that Git tracks. Without any, the folder was removed or emptied.
     const hasSurvived = inIndex.some((path) => {
@@ -200,14 +202,10 @@ export class MarkedCopy extends WorkCopy {
     // Git would have removed the folder with its last file, but for the marker.
     const isLeftByGit =
       this.dir.list('')?.every(({ name }) => name === '.wn') === true &&
-      this.listedByGit('ls-files', '-z').length === 0 &&
-      this.listedByGit('ls-tree', '-z', '--name-only', 'HEAD@{1}').length > 0;
+      listedByGit(this.location.root, 'ls-files', '-z').length === 0 &&
+      listedByGit(this.location.root, 'ls-tree', '-z', '--name-only', 'HEAD@{1}').length > 0;
     if (!isLeftByGit) return null;
     const repair = say`switch back to a branch that has them, or delete them on every device: ${wn('commit', [workspacePath('')], { force: true })}`;
     return heldPath('folder_removed', '.', { message: 'Git has removed all files', repair });
-  }
-
-  private listedByGit(...args: readonly string[]): readonly string[] {
-    return gitOutputOrNull(this.location.root, args)?.match(/[^\0]+/g) ?? [];
   }
 }

@@ -50,3 +50,11 @@ export function saltAfterMark(salt: Uint8Array, mark: SaltMark): Uint8Array | nu
   const isMarked = salt[0] === text.charCodeAt(0) && startsWithBytes(salt, utf8(text));
   return isMarked ? salt.subarray(text.length) : null;
 }
+
+/** Whether one of a commit's groups has one of these marks. */
+export function hasSaltMark(
+  groups: readonly ({ readonly salt: Uint8Array } | null)[],
+  ...marks: readonly SaltMark[]
+): boolean {
+  return groups.some((group) => group && marks.some((mark) => saltAfterMark(group.salt, mark)));
+}

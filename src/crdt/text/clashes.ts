@@ -5,7 +5,7 @@
 import { editsBetween } from '../diff/diff.js';
 import type { DiffEdit } from '../diff/myers.js';
 import type { Clash } from '../merge/common/merged.js';
-import type { TextOpId } from './op.js';
+import { type TextOpId, textOpKey } from './op.js';
 import { occursIn } from './pieceSearch.js';
 
 /** A conflict between two versions that no author has decided yet. */
@@ -117,7 +117,7 @@ export function sameRange(a: Clash['range'], b: Clash['range']): boolean {
 
 /** Identifies a clash, wherever it is in the text. */
 export function clashName({ keptBy, lostBy, lost, waiting, nth }: OpenClash): string {
-  const ops = [keptBy, lostBy].map(({ log, seq, index }) => `${log}/${seq}/${index}`).join();
+  const ops = [keptBy, lostBy].map(textOpKey).join();
   return `${waiting ?? ''}${nth === undefined ? '' : `#${nth} `}${ops}${lost}`;
 }
 

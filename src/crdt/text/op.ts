@@ -91,6 +91,10 @@ export function compareTextOpIds(a: TextOpId, b: TextOpId): number {
   return a.seq - b.seq || a.index - b.index;
 }
 
+export function textOpKey({ log, seq, index }: TextOpId): string {
+  return `${log}/${seq}/${index}`;
+}
+
 /** Checks that both lists name the same set of ops. Ignores duplicates. */
 export function sameHeads(a: readonly TextOpId[], b: readonly TextOpId[]): boolean {
   const [one, other] = [a[0], b[0]];

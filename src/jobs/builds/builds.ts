@@ -21,7 +21,7 @@ import { jobOfNode, readJobField, type LoadedJob } from '../client/load.js';
 import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { decodeStoredState } from '../client/storedState.js';
 import { momentsByNode } from '../../tree/paths/nodeMoments.js';
-import { markedSalt, saltAfterMark } from '../../core/model/saltMarks.js';
+import { markedSalt, saltAfterMark, hasSaltMark } from '../../core/model/saltMarks.js';
 
 /** The state of the workspace just after the job's outputs were committed. */
 export const BUILT_FIELD = 'built';
@@ -51,8 +51,7 @@ type Builder = BuildWrite | 'release';
 
 function builderOf(replica: Replica, ref: CommitRef): Builder | null {
   const groups = replica.fold.groups.of(replica.history.commit(ref));
-  const isRelease = groups.some((group) => group && saltAfterMark(group.salt, 'release'));
-  return isRelease ? 'release' : writeIn(replica, ref);
+  return hasSaltMark(groups, 'release') ? 'release' : writeIn(replica, ref);
 }
 
 /** Reads each commit once. Valid until the replica changes. */

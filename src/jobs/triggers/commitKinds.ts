@@ -4,7 +4,7 @@ import { decodeEntryData } from '../../consensus/strong/entry.js';
 import { parseSignedRequest } from '../../consensus/strong/request.js';
 import { claimMarksOf } from '../../core/model/claimMark.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { saltAfterMark } from '../../core/model/saltMarks.js';
+import { hasSaltMark } from '../../core/model/saltMarks.js';
 import {
   AUTOSAVE_MESSAGE,
   commitsOfChange,
@@ -18,8 +18,7 @@ import { TRIGGER_QUIET_MS, TRIGGER_WAIT_MS_MAX } from '../model/limits.js';
 import type { WatchedCommit } from './changes.js';
 import { orNull } from '../../core/errors.js';
 import { LOCK_FILE } from '../../tree/follow/moveRecord.js';
-
-const BUILD_MARKS = ['outputs', 'release', 'forTag', 'afterTag'] as const;
+import { RELEASE_MARKS } from '../../tree/commit/exactFiles.js';
 
 /** True for outputs, releases, and what a command has committed under the claim on its job. Any writer can forge this. */
 export async function isMadeByJob(replica: Replica, { ref }: WatchedCommit): Promise<boolean> {
@@ -38,9 +37,7 @@ export async function isMadeByJob(replica: Replica, { ref }: WatchedCommit): Pro
     const commit = history.commit(part);
     const groups = fold.groups.of(commit);
     return (
-      groups.some(
-        (group) => group && BUILD_MARKS.some((mark) => saltAfterMark(group.salt, mark)),
-      ) ||
+      hasSaltMark(groups, 'outputs', ...RELEASE_MARKS) ||
       claimMarksOf(commit, groups).some(
         ({ kind, key }) => kind === 'change' && isJob(fold.claims.claim(key)?.node),
       )

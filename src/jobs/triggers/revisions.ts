@@ -1,12 +1,11 @@
 /** Names the commits on a trigger's paths as users type them. */
 import { listedCommits } from '../../app/results/listedCommits.js';
-import { showId } from '../../core/model/ids.js';
 import { commitsOfChange, includes } from '../../repo/history/api.js';
 import { momentOfCommit, momentWithAll, type CommitMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { WatchedCommit } from './changes.js';
 import type { DueRun } from './verdict.js';
-import { SHORT_ID_CHARS } from '../../tree/history/undoMessage.js';
+import { SHORT_ID_CHARS, shortCommitId } from '../../tree/history/undoMessage.js';
 import { idOfMoment } from '../../app/results/revisionId.js';
 import { approvedState } from './progress.js';
 import type { LoadedTrigger } from '../client/triggerFile.js';
@@ -21,7 +20,7 @@ export function shortIdOf({ history, strong }: Replica, ref: Ref): string {
     typeof ref === 'number'
       ? strong.history.commit(ref).request
       : history.commit(commitsOfChange(history, ref).at(-1)!).id;
-  return showId(id).slice(0, SHORT_ID_CHARS);
+  return shortCommitId(id);
 }
 
 /** The newest commit that the run is for. */

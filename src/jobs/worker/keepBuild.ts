@@ -2,10 +2,10 @@
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt, pathKey } from '../../crdt/registry.js';
-import { commitOfStamp, frontierNow, includes } from '../../repo/history/api.js';
+import { commitOfStamp, includes } from '../../repo/history/api.js';
 import { hasOpsBeyond, stateAtMomentSync, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { describeMoment } from '../../repo/tags/api.js';
+import { describePresent } from '../../repo/tags/api.js';
 import {
   foldersAboveAny,
   matchesPathFilter,
@@ -86,9 +86,7 @@ export function recordedBuild(
   notes: readonly string[],
   more: JobFieldUpdates = {},
 ): KeptBuild {
-  const [frontier, strongIndex] = [frontierNow(replica.history), replica.strong.index];
-  const now = describeMoment(replica, { frontier, strongIndex, time: 0n, strong: null });
-  const built = encodeStoredState(now);
+  const built = encodeStoredState(describePresent(replica));
   return { notes, fields: { [BUILT_FIELD]: built, [LEFT_FIELD]: left, ...more } };
 }
 

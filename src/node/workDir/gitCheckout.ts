@@ -88,3 +88,8 @@ export function isGitWriting(folder: string): boolean {
   const git = gitFolder(gitWorkTreeRoot(folder) ?? folder);
   return git !== null && existsSync(join(git, 'index.lock'));
 }
+
+/** For a command with `-z`. Empty if Git fails. */
+export function listedByGit(folder: string, ...args: readonly string[]): readonly string[] {
+  return gitOutputOrNull(folder, args)?.match(/[^\0]+/g) ?? [];
+}

@@ -8,7 +8,7 @@
 import { RecentCache } from '../../core/collections.js';
 import type { OpGroup } from '../../core/model/commit.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
-import { saltAfterMark } from '../../core/model/saltMarks.js';
+import { hasSaltMark } from '../../core/model/saltMarks.js';
 import type { Chunk } from '../history/transfer.js';
 import type { BlobRef, Blobs } from './blobs.js';
 import { decodeChunkList, hashesInList } from './chunkLists.js';
@@ -100,6 +100,5 @@ export class ArrivingBuilds {
 }
 
 function isOfBuild(group: OpGroup | null): group is OpGroup {
-  const marks = ['release', 'forTag'] as const;
-  return group !== null && marks.some((mark) => saltAfterMark(group.salt, mark) !== null);
+  return hasSaltMark([group], 'release', 'forTag');
 }

@@ -11,7 +11,7 @@ import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { TextCheckpoint } from '../../crdt/text/checkpoint.js';
 import { decodeCheckpoint, encodeCheckpoint } from '../../crdt/text/checkpointJson.js';
 import type { TextDocument } from '../../crdt/text/document.js';
-import type { TextOpId } from '../../crdt/text/op.js';
+import { type TextOpId, textOpKey } from '../../crdt/text/op.js';
 import { key, type Key, type Tables } from './tables.js';
 
 /** The ops that a checkpoint includes: their number, and the last one of each log. */
@@ -129,7 +129,7 @@ export class TextCheckpointTable {
 
   /** The text at an earlier version. Only `save` stores it, because readers have no lock. */
   earlierText(node: NodeId, heads: readonly TextOpId[], compute: () => string): string {
-    const names = heads.map(({ log, seq, index }) => `${log}/${seq}/${index}`);
+    const names = heads.map(textOpKey);
     const hash = hashHex('wn/file/1', utf8(names.sort().join()));
     const used = this.used.get(node) ?? new Map<string, string>();
     const at = key.earlierText(node, hash);

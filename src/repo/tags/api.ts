@@ -39,4 +39,9 @@ export { RECORD_MARK, jsonInMessage, type MoveTopic } from '../fold/tagIndex.js'
 export { forgottenServers, type ForgottenServer } from './forgottenServers.js';
 export { keepingOrders } from './keptFiles.js';
 export { hasParts, partKeysOf, withPathsOf } from './parts.js';
-export { describeMoment, hasChangedVerdicts, momentOfState } from './taggedMoment.js';
+export {
+  describeMoment,
+  describePresent,
+  hasChangedVerdicts,
+  momentOfState,
+} from './taggedMoment.js';

@@ -10,7 +10,7 @@ import { changesWorknodes } from '../../core/model/commit.js';
 import type { LogId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
 import { restampedLogs, shiftOfEpoch } from '../fold/restampedLogs.js';
-import { includes, type Frontier } from '../history/frontier.js';
+import { includes, type Frontier, frontierNow } from '../history/frontier.js';
 import type { CommitRef, History } from '../history/history.js';
 import { incompleteCommits } from '../history/incomplete.js';
 import { movedLogs } from '../history/movedLogs.js';
@@ -22,6 +22,12 @@ import { replacementsIn } from './keptFiles.js';
 import { isTagCommit } from './moves.js';
 import { hasParts, partsOfState, storeParts } from './parts.js';
 import { momentOfParts, plainMomentsOf } from '../past/momentParts.js';
+
+/** All commits made here must be flushed. */
+export function describePresent(replica: ReplicaState): StoredMoment {
+  const [frontier, strongIndex] = [frontierNow(replica.history), replica.strong.index];
+  return describeMoment(replica, { frontier, strongIndex, time: 0n, strong: null });
+}
 
 /** The moment must be one of today's verdicts. Throws `invalid` if this copy can't read all of it. */
 export function describeMoment(replica: ReplicaState, moment: Moment): StoredMoment {

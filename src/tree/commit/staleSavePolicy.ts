@@ -36,6 +36,7 @@ import {
   reloadTimeOf,
 } from '../text/editorFacts.js';
 import { compareWithDisk } from '../write/onDisk.js';
+import type { TreeState } from '../snapshot/state.js';
 
 export const LACKS_CHANGES =
   'lacks changes of another device, so your editor may have shown an old version';
@@ -199,29 +200,21 @@ export function leftOutAsStale({ path }: Pick<OldBufferSave, 'path'>): HeldPath 
 
 /** The uncommitted saves at or below `under` that look like old buffers. Takes no lock. */
 export function findOldBufferSaves(
-  places: Places,
+  work: WorkCopy,
+  state: TreeState,
   under?: readonly string[],
   { isStrong = false, changes = [] }: { isStrong?: boolean; changes?: Changes } = {},
 ): OldBufferSave[] {
-  const { storage } = places.replica.ports;
+  const { replica, dir } = work;
+  const { storage, clock } = replica.ports;
   const held = readHeldSaves(storage).map(({ node }) => node);
-  const nodes = new Set([...replacedBasesOfAnyAge(storage).keys(), ...held]);
-  return oldBuffersAmong(places, [...nodes], under, isStrong, changes);
-}
-
-function oldBuffersAmong(
-  places: Places,
-  nodes: readonly NodeId[],
-  under: readonly string[] | undefined,
-  isStrong: boolean,
-  changes: Changes,
-): OldBufferSave[] {
+  const nodes = [...new Set([...replacedBasesOfAnyAge(storage).keys(), ...held])];
   if (nodes.length === 0) return [];
-  const { storage, clock } = places.replica.ports;
+  const places = { replica, dir, schema: work.schemaInForce() };
   const replaced = readReplacedVersions(storage, clock.wallMs());
   const movedTo = new Map(changes.flatMap(({ from, path }) => (from ? [[from, path]] : [])));
   return nodes.flatMap((node) => {
-    const known = places.state.entryOf(node);
+    const known = state.entryOf(node);
     const newPath = known && (isStrong || replaced.held(known)) && movedTo.get(known.path);
     const entry = newPath ? { ...known, path: newPath } : known;
     if (!entry || ![entry, known!].some(({ path }) => matchesPathFilter(path, under))) return [];

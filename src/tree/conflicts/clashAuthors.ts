@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { isWaitingChange, rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
-import type { TextOpId } from '../../crdt/text/op.js';
+import { type TextOpId, textOpKey } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
 
 /** Every `wn status` lists the conflicts, so the search must not grow with a file's history. */
@@ -19,13 +19,13 @@ export function withTrueAuthors(
 ): readonly OpenClash[] {
   const deleterOf = deleterFinder(replica, node, text);
   const conflicts = clashes.filter((clash) => !isWaitingChange(clash));
-  const replacing = Map.groupBy(conflicts, ({ lostBy }) => nameOf(lostBy));
+  const replacing = Map.groupBy(conflicts, ({ lostBy }) => textOpKey(lostBy));
   // A later merge may have replaced the kept version, which is then the lost one of another clash.
   const keeperOf = (clash: OpenClash): TextOpId => {
     const chain = new Set([clash]);
     for (const { keptBy } of chain) {
       const next = replacing
-        .get(nameOf(keptBy))
+        .get(textOpKey(keptBy))
         ?.find(({ range }) => rangesOverlap(range, clash.range));
       if (next !== undefined) chain.add(next);
     }
@@ -41,10 +41,6 @@ export function withTrueAuthors(
       lostBy: lost === '' ? deleterOf(range, lostBy, clash.keptBy) : lostBy,
     };
   });
-}
-
-function nameOf({ log, seq, index }: TextOpId): string {
-  return `${log}/${seq}/${index}`;
 }
 
 /**

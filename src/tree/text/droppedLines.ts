@@ -7,7 +7,7 @@ import { toHex } from '../../core/bytes.js';
 import { unlessDamaged } from '../../core/errors.js';
 import { dropKey, partsOfDropKey, type DropKey } from '../../core/model/dropMark.js';
 import type { DeviceId, LogId, NodeId } from '../../core/model/ids.js';
-import { type TextOp, type TextOpId, compareTextOpIds } from '../../crdt/text/op.js';
+import { type TextOp, type TextOpId, compareTextOpIds, textOpKey } from '../../crdt/text/op.js';
 import { liveOpsExceptText, type OpenDrop } from '../../repo/fold/api.js';
 import {
   commitKey,
@@ -143,15 +143,14 @@ function headsWithout(
   heads: readonly TextOpId[],
   isLeftOut: (op: TextOp) => boolean,
 ): readonly TextOpId[] {
-  const nameOf = ({ log, seq, index }: TextOpId): string => `${log}/${seq}/${index}`;
-  const [inVersion, covered] = [new Set(heads.map(nameOf)), new Set<string>()];
+  const [inVersion, covered] = [new Set(heads.map(textOpKey)), new Set<string>()];
   const rest: TextOpId[] = [];
   for (const op of ops.toReversed()) {
-    if (!inVersion.has(nameOf(op))) continue;
-    const isCovered = covered.has(nameOf(op));
+    if (!inVersion.has(textOpKey(op))) continue;
+    const isCovered = covered.has(textOpKey(op));
     const stays = isCovered || !isLeftOut(op);
     if (stays && !isCovered) rest.push({ log: op.log, seq: op.seq, index: op.index });
-    for (const base of op.base.map(nameOf)) {
+    for (const base of op.base.map(textOpKey)) {
       inVersion.add(base);
       if (stays) covered.add(base);
     }

@@ -21,7 +21,7 @@ import {
 } from './renderFile.js';
 import type { TreeStateChanges } from '../snapshot/state.js';
 import type { LastTextOps } from '../../repo/author.js';
-import type { TextOpId } from '../../crdt/text/op.js';
+import { type TextOpId, textOpKey } from '../../crdt/text/op.js';
 import type { CommitRef } from '../../repo/history/api.js';
 
 /** Whether a version rests on pending commits. */
@@ -162,12 +162,11 @@ export function editsOnlyIn(
   others: readonly TextOpId[],
 ): readonly CommitRef[] {
   const { document } = view.record(node);
-  const nameOf = ({ log, seq, index }: TextOpId): string => `${log}/${seq}/${index}`;
-  const [inHeads, inOthers] = [new Set(heads.map(nameOf)), new Set(others.map(nameOf))];
+  const [inHeads, inOthers] = [new Set(heads.map(textOpKey)), new Set(others.map(textOpKey))];
   const edits: CommitRef[] = [];
   for (const op of document === null ? [] : [...fold.documents.ops(node, document)].reverse()) {
-    const version = [inOthers, inHeads].find((ops) => ops.has(nameOf(op)));
-    for (const base of op.base) version?.add(nameOf(base));
+    const version = [inOthers, inHeads].find((ops) => ops.has(textOpKey(op)));
+    for (const base of op.base) version?.add(textOpKey(base));
     if (version === inHeads && op.live) edits.push({ log: op.log, seq: op.seq });
   }
   return edits;

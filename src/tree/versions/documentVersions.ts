@@ -5,7 +5,7 @@
 import { lowerBound, RecentCache } from '../../core/collections.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
-import { compareTextOpIds, sameHeads, type TextOpId } from '../../crdt/text/op.js';
+import { compareTextOpIds, sameHeads, type TextOpId, textOpKey } from '../../crdt/text/op.js';
 import { TextDocumentStore, type CheckpointExtent, type NodeRecord } from '../../repo/fold/api.js';
 import { includes, type Frontier } from '../../repo/history/api.js';
 import type { NodeOpRef } from '../../repo/indexQueries.js';
@@ -39,14 +39,10 @@ class CachingDocumentStore extends TextDocumentStore {
   }
 
   override read(id: TextOpId): Op | null {
-    const op = this.cached.get(keyOf(id)) ?? super.read(id);
-    if (op !== null) this.cached.set(keyOf(id), op);
+    const op = this.cached.get(textOpKey(id)) ?? super.read(id);
+    if (op !== null) this.cached.set(textOpKey(id), op);
     return op;
   }
-}
-
-function keyOf({ log, seq, index }: TextOpId): string {
-  return `${log}/${seq}/${index}`;
 }
 
 export class DocumentVersions {
@@ -191,7 +187,7 @@ export class DocumentVersions {
         found.push(...this.idsAt(log, count - 1));
     }
     const within = found.filter((id) => includes(frontier, id));
-    return [...new Map(within.map((id) => [keyOf(id), id])).values()];
+    return [...new Map(within.map((id) => [textOpKey(id), id])).values()];
   }
 
   private readBases(log: LogId, edits: LogEdits, from: number): void {
