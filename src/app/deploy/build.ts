@@ -245,6 +245,7 @@ export class Build implements BuildOutline {
       const restriction = disk.restrictionOf?.(path, stat) ?? null;
       if (restriction === null) return null;
       if (restriction === 'access list') return SHUT_BY_LIST;
+      if (restriction === 'locked') return 'a mode that lets only root read it';
       if (restriction === 'group') return 'another group than new files get';
       if (isSecret(path)) return 'looks like a secret';
       return hasOtherUmask ? 'a mode that this terminal’s umask doesn’t give' : null;

@@ -135,6 +135,12 @@ export class ReleaseCommits {
     return this.commitsOn(change).some(({ mark, isTagged }) => mark !== undefined && !isTagged);
   }
 
+  /** Whether `wn deploy` has made the last change of the file. */
+  isBuilt(change: PathChange): boolean {
+    const [newest] = this.commitsOn(change);
+    return newest?.mark !== undefined;
+  }
+
   /** The version that people have edited. Null if that is the tag's. */
   baseOfEdits(change: PathChange): (Version & { readonly isBuild: boolean }) | null {
     const { node } = (change.after ?? change.before)!;

@@ -248,13 +248,19 @@ function withoutBuild(
   const { name, moves, scope, before } = undone;
   const [{ replica }, releases] = [planner, planner.releases.of(tag)];
   const [built, tagged] = [moves[0]!.move.state, from.move.state];
-  // An earlier release, to which the tag goes back, may share some files with the build.
-  if (from.madeAt <= before.madeAt) return null;
+  const hasLaterBuild = (each: BuildMove): boolean =>
+    foldersOfRelease(each.record).some((folder) => releases.hasLaterBuild(each, folder));
+  const isOnTag = (each: BuildMove): boolean =>
+    each.move.hlc < from.madeAt &&
+    moves.some(({ record }) => record.folder === each.record.folder) &&
+    !hasLaterBuild(each);
+  // An earlier release, to which the tag goes back, may share some files with the build. But a canary
+  // has had the build before production, and keeps it through other releases.
+  if (from.madeAt <= before.madeAt && !releases.buildsAt(tag, true, name).some(isOnTag))
+    return null;
   const others = new Set(differingFiles(planner, built, tagged, scope));
   const changed = differingFiles(planner, before.move.state, built, scope);
   if (changed.every((path) => others.has(path))) return null;
-  const hasLaterBuild = (each: BuildMove): boolean =>
-    foldersOfRelease(each.record).some((folder) => releases.hasLaterBuild(each, folder));
   if (moves.some(hasLaterBuild)) return null;
   if (others.size === 0 && from.record !== null)
     return withId(replica, mixStates(replica, tagged, before.move.state, scope).stored);

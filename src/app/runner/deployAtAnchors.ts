@@ -245,7 +245,7 @@ export class DeployAtAnchors implements DeployRoute {
     read?: (answer: RunnerAnswer<Call>) => Result,
   ): Promise<Result> {
     const [{ access }, { timeoutMs }] = [this, this.options];
-    await access.reach(true, timeoutMs);
+    await access.reach(true, timeoutMs).catch(throwAsUnreachable);
     return access.anchors
       .call(call, question, { timeoutMs }, read)
       .catch(throwIfForCopy)
@@ -325,6 +325,13 @@ function outlineOf(build: Build): NonNullable<RunnerQuestion<'planRelease'>['bui
     .filter(([path, { type }]) => type === 'file' && baseName(path) === WN_IGNORE)
     .map(([path]) => ({ path, text: build.rulesAt(path) }));
   return { ...source, files, rules, ignoresCase: build.rulesIgnoreCase() };
+}
+
+/** For `wn deploy`, `no_quorum` means that a tag may have moved. */
+function throwAsUnreachable(error: unknown): never {
+  if (!hasCode(error, 'no_quorum')) throw error;
+  const { message, hint } = error.wording;
+  throw new WnError('unreachable', message, { hint, cause: error.cause });
 }
 
 function throwIfForCopy(error: unknown): never {
