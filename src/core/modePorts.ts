@@ -9,9 +9,9 @@ export interface ClosedMode {
 
 /**
  * What keeps an account from reading a path although its `stat` isn't private: an access list, a mode
- * such as 640 with another group than a new file gets in that folder, or only the umask.
+ * such as 000, a mode such as 640 with another group than a new file gets in that folder, or only the umask.
  */
-export type Restriction = 'access list' | 'group' | 'umask';
+export type Restriction = 'access list' | 'locked' | 'group' | 'umask';
 
 /** A path's own access list, and the one that a folder gives to new paths: Linux's bytes, in base64. */
 export interface AccessLists {

@@ -1,5 +1,5 @@
 /** Decides what the permissions of a file in the working directory mean for a commit. */
-import { constants, type Stats } from 'node:fs';
+import { constants, lstatSync, type Stats } from 'node:fs';
 import type { Ownership, Restriction } from '../../core/modePorts.js';
 import type { FileStat, Path } from '../../core/ports.js';
 import { excludesGroup, readAccessLists, shutsAccountOut } from './accessLists.js';
@@ -96,6 +96,9 @@ export function readRestriction(
   if (isPrivate === true || (kind !== 'file' && kind !== 'folder')) return null;
   if (readsPrivacy?.() === false || commitsFiles?.() === false) return null;
   if (shutsAccountOut(readAccessLists(absolute))) return 'access list';
+  // Fedora gives `/etc/shadow` mode 000, since root can read it anyway.
+  if (isPrivate === undefined && (lstatSync(absolute).mode & (S_IRUSR | S_IROTH)) === 0)
+    return 'locked';
   if (closed === undefined) return null;
   return hasGroupOfNewFile(absolute) ? 'umask' : 'group';
 }

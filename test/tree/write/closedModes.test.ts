@@ -213,6 +213,25 @@ describe('a mode that keeps other accounts out', function () {
     });
   });
 
+  describe('of 000', () => {
+    it('makes a new file private, and no committed one', async function () {
+      if (process.geteuid?.() !== 0) skip(this, 'only root can read such a file');
+      await startUnder(0o022);
+      desk.write('hosts', '127.0.0.1 localhost\n');
+      await desk.ok('commit');
+      desk.write('gshadow', 'root:::\n');
+      setModes(desk, { gshadow: 0o000, hosts: 0o000 });
+      await desk.ok('commit', '--force', 'gshadow');
+      await share();
+      assert.deepEqual([modes(desk, 'gshadow'), modes(lap, 'gshadow')], ['0', '600']);
+      assert.deepEqual([await isPrivate('hosts'), await changes(desk)], [false, []]);
+
+      desk.remove('gshadow');
+      await desk.ok('restore', 'gshadow');
+      assert.deepEqual([modes(desk, 'gshadow'), await isPrivate('gshadow')], ['0', true]);
+    });
+  });
+
   describe('under a umask of 027', () => {
     beforeEach(() => startUnder(0o027));
     const privateAmong = async (...paths: string[]): Promise<string[]> => {
