@@ -126,7 +126,8 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     output: Flags.string({
       multiple: true,
       helpValue: 'PATH',
-      description: 'With --at or --on: keep what the command writes to this file or folder.',
+      description:
+        'With --at or --on: keep what the command writes to this file or folder. The path begins at your current folder, but the command starts at the top.',
     }),
     name: Flags.string({
       helpValue: 'NAME',

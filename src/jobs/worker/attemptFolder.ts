@@ -2,7 +2,7 @@
 import { firstFew } from '../../core/text/firstFew.js';
 import { fetchBlobs } from '../../app/remotes/oldVersions.js';
 import { openFolder } from '../../app/workspace/openFolder.js';
-import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
+import { hasCode, rethrowIfBug, WnError, orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { backOffMs, sleep, type BackOff } from '../../core/retry.js';
 import { utf8 } from '../../core/bytes.js';
@@ -21,6 +21,7 @@ import {
   matchesPathFilter,
   whyUnsafePath,
   type SkippedPath,
+  overlapsPathFilter,
 } from '../../tree/paths/names.js';
 import { isIgnored } from '../../tree/scan/ruleFiles.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
@@ -170,7 +171,31 @@ export class AttemptFolder {
     if (unfit !== undefined) throw notKept(unfit.path, unfit.why);
     if (missing !== undefined)
       throw new WnError('invalid', `the command ran in the top folder, and has left no ${missing}`);
+    for (const top of this.spec.output) this.refuseStrayBuild(top, output);
     return output;
+  }
+
+  /**
+   * `--output dist`, typed in `app`, means `app/dist`. A command that writes `dist` instead would succeed,
+   * and the files of an earlier build would pass for its own.
+   */
+  private refuseStrayBuild(top: string, { files, newLinks }: LeftOutput): void {
+    const isThere = ({ path }: { readonly path: string }): boolean =>
+      matchesPathFilter(path, [top]);
+    const isChanged = (file: BuiltFile): boolean => !isSameVersion(file.version, file.given);
+    if (files.filter(isThere).some(isChanged) || newLinks.some(isThere)) return;
+    const dir = openFolder(this.worker.context, this.made!.files);
+    const stray = Array.from(top.matchAll(/\//g), ({ index }) => top.slice(index + 1)).find(
+      (path) =>
+        !this.listing.has(path) &&
+        !overlapsPathFilter(path, this.spec.output) &&
+        orNull(() => dir.stat(path)) !== null,
+    );
+    if (stray === undefined) return;
+    throw new WnError(
+      'invalid',
+      `the command ran in the top folder, and has made ${stray}, not ${top}`,
+    );
   }
 
   /** Such a build takes no turn, because other jobs would wait while a large record is stored. */
@@ -307,13 +332,18 @@ export class AttemptFolder {
       });
     } else if (stat?.kind === 'symlink') {
       const target = dir.readLink(path) ?? '';
+      const to =
+        target !== '' && linkStaysInWorkspace(path, target) && linkDestination(path, target)!;
+      // npm links the packages of a workspace from `node_modules` to their sources.
       const staysInside =
-        target !== '' &&
-        linkStaysInWorkspace(path, target) &&
-        matchesPathFilter(linkDestination(path, target)!, this.spec.output);
+        to !== false && (matchesPathFilter(to, this.spec.output) || this.listing.has(to));
       if (type === 'symlink' && fileHash(utf8(target)) === version?.hash) found.links.add(path);
       else if (staysInside) found.newLinks.set(path, { path, target });
-      else found.unfit.push({ path, why: 'it is a link that may lead out of the outputs' });
+      else
+        found.unfit.push({
+          path,
+          why: 'it is a link that leads neither to an output nor to a committed file',
+        });
     } else if (stat !== null) found.unfit.push({ path, why: 'it is no regular file' });
   }
 }

@@ -212,6 +212,27 @@ describe('a job’s files', function () {
     assert.equal(output, 'ran\n-rw-------\n-rwxr-xr-x\n');
   });
 
+  it('in a record have their links to the sources, as npm makes them for a workspace', async () => {
+    await commit(desk, { 'linked.js': 'source\n' });
+    const script = 'mkdir linked; ln -s ../linked.js linked/a';
+    assert.equal((await run(script, '--at', 'HEAD', '--output', 'linked')).state, 'succeeded');
+    const { output } = await run('cat linked/a', '--at', 'HEAD', '--after', `job${jobs}`);
+    assert.equal(output, 'source\n');
+  });
+
+  it('aren’t those of an earlier build if the command has written beside them', async () => {
+    const flags = ['--at', 'HEAD', '--output', 'app/made'];
+    assert.equal(
+      (await run('mkdir -p app/made; echo 1 > app/made/a', ...flags)).state,
+      'succeeded',
+    );
+    await desk.json(['sync']);
+    const { state, reason } = await run('mkdir made; echo 2 > made/a', ...flags);
+    assert.equal(state, 'failed');
+    assert.match(String(reason), /has made made, not app\/made/);
+    assert.equal((await run('true', ...flags)).state, 'succeeded');
+  });
+
   for (const [why, script] of [
     [/at most 1024 MiB/, 'dd if=/dev/null of=large bs=1 seek=1073741825'],
     [/at most 100000 files/, 'seq 100000 | xargs touch'],
