@@ -74,7 +74,20 @@ describe('tree/secrets: what is refused', () => {
       assert.equal(looks(name, whole(''), true), null, name);
       for (const line of secret) assert.notEqual(looks(name, whole(line)), null, line);
     }
-    for (const line of ['UNLOCK=correct horse', 'a line without a name'])
+    const ordinary = [
+      'NODE_ENV=test',
+      'LOG_LEVEL=info',
+      'MAX_TOKENS=4096',
+      'API=http://localhost:3000/v1',
+    ];
+    assert.equal(looks('.env.test', ordinary.join('\n')), null);
+    assert.equal(looks('.env.d.ts', 'declare const x: string'), null);
+    const doubtful = [
+      'PASSWORD=test',
+      'HOOK=https://a.example/7Hq2xV9s',
+      'DSN=https://7Hq2@a.example',
+    ];
+    for (const line of ['UNLOCK=correct horse', 'a line without a name', ...doubtful])
       assert.notEqual(looks('.env.production', whole(line)), null, line);
   });
 
@@ -215,7 +228,7 @@ describe('tree/secrets: what is let through', () => {
     'A token looks like ghp_xxxx or github_pat_11ABC, a Slack one like xoxb-…',
     'AKIAIOSFODNN7EXAMPLE is the key of the documentation.',
     'MAKIAQ2W3E4R5T6Y7U8I9 is a serial number.',
-    'ASIAPACIFICDISTRIBUTION,4 and ASIAPACIFICSALES2019',
+    'ASIAPACIFICMARKETING, ASIAPACIFICDISTRIBUTION,4 and ASIAPACIFICSALES2019',
     'ASIALPDAQFEVVHSLAKWKRQTLGQHDFSAGEGLYTHMK LTAIQFEVVHSLAKWKRQTLGQHD',
     join('?X-Amz-Credential=ASIA', 'Q2W3E4R5T6Y7UQIW%2F20260101%2Feu-west-1%2Fs3'),
     join('?Expires=1&amp;AWSAccessKeyId=AKIA', 'Q2W3E4R5T6Y7UQIW&Signature=a'),

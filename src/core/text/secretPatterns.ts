@@ -37,9 +37,12 @@ const PEM_BODY = new RegExp(
 /** The rest of a token that ends with its word. */
 const exactly = ({ source }: RegExp): RegExp => new RegExp(`(?:${source})(?![A-Za-z0-9])`);
 
-/** A signed link has the key's id, with a date after it or a parameter's name before it. */
+/**
+ * A signed link has the key's id, with a date after it or a parameter's name before it. Names such as
+ * ASIAPACIFICMARKETING have the length of an id.
+ */
 const AWS_ID =
-  /(?<!(?:[?&;]|%26|%3F|u0026)AWSAccessKeyId(?:=|%3D)....)[A-Z2-7]{16}(?!(?:\\?\/|%2F|%252F)20\d{6})/;
+  /(?<!(?:[?&;]|%26|%3F|u0026)AWSAccessKeyId(?:=|%3D)....)(?!PACIFIC)[A-Z2-7]{16}(?!(?:\\?\/|%2F|%252F)20\d{6})/;
 
 /** These count wherever they are, also within a word. */
 const KEYS: readonly SecretForm[] = [

@@ -5,7 +5,7 @@ const SECRET_WORD =
 
 /** Such a last word makes the setting a fact about a secret, as in `TOKEN_TTL`. */
 const ABOUT_A_SECRET =
-  /_(?:file|path|dir|id|name|user|username|url|uri|type|method|mode|provider|host|domain|length|size|bits|days|seconds|minutes|ttl|lifetime|timeout|expiry|expiration|algorithm|prefix|header|enabled|required)_$|_(?:public|publishable)_key_$/;
+  /_(?:file|path|dir|id|name|user|username|url|uri|type|method|mode|provider|host|domain|length|size|bits|days|seconds|minutes|ttl|lifetime|timeout|expiry|expiration|algorithm|prefix|header|enabled|required)_$|_(?:public|publishable)_key_$|_(?:max|min|num)_tokens_$/;
 
 export function nameMarksSecret(name: string): boolean {
   const words = `_${name.replace(/(?<=[a-z])(?=[A-Z])|[.-]/g, '_').toLowerCase()}_`;

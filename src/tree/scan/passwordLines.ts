@@ -6,7 +6,8 @@ export const ENVIRONMENT_FILE = 'an environment file with secrets';
 
 export type LineSearch = (text: string) => readonly SecretInText[];
 
-const SAMPLE_NAME = /\b(?:example|sample|template|dist|tmpl|tpl|j2|jinja2?|erb)\b(?!.*\.local$)/i;
+const SAMPLE_NAME =
+  /\b(?:example|sample|template|dist|tmpl|tpl|j2|jinja2?|erb|d\.ts)\b(?!.*\.local$)/i;
 const LOGINS_NAME = /^(?:[._]netrc|\.pgpass|\.git-credentials|sasl_passwd)$/i;
 
 /** By its ending, or by having none, as `credentials` and `.pypirc`. */
@@ -36,7 +37,9 @@ function linesOfLogins(text: string): readonly SecretInText[] {
 const ASSIGNMENT =
   /^[ \t#]{0,40}(?:export )?([\w.-]{1,100})[ \t]{0,40}[=:][ \t]{0,40}(?:"([^"]*)"|'([^']*)'|(.*?)(?:(?<!\S)#|$))/;
 const PASSWORD_IN_URL = /:\/\/[^\s:/@]{0,60}:([^\s/@]{6,200})@/;
-const NUMBER = /^-?\d+(?:\.\d+)?$/;
+/** A number, the name of a stage or of a log's level, or an address that has no room for a token. */
+const ORDINARY_VALUE =
+  /^(?:-?\d+(?:\.\d+)?|prod(?:uction)?|dev(?:elopment)?|test(?:ing)?|staging|local(?:host)?|trace|debug|info|warn(?:ing)?|error|silent|\d{1,3}(?:\.\d{1,3}){3}|https?:\/\/[a-z\d.-]+(?::\d+)?(?:\/(?:api|graphql|v\d+))*\/?)$/i;
 const PASSWORD_CHARS_MIN = 4;
 /** The judgement of a value takes quadratic time. */
 const JUDGED_CHARS_MAX = 1_000;
@@ -49,7 +52,7 @@ function linesOfEnvironment(text: string, doubtsWords: boolean): readonly Secret
     const line = lineAt(match, ENVIRONMENT_FILE);
     if (isMarked && isLiteral && value.length >= PASSWORD_CHARS_MIN) return line;
     if (couldBeSecret(PASSWORD_IN_URL.exec(value)?.[1] ?? '')) return line;
-    const isHarmless = name !== '' && (!isLiteral || (!isMarked && NUMBER.test(value)));
+    const isHarmless = name !== '' && (!isLiteral || (!isMarked && ORDINARY_VALUE.test(value)));
     return doubtsWords && !isHarmless && !/^\s*#/.test(match[0]) ? line : [];
   });
 }
