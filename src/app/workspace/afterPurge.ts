@@ -41,6 +41,9 @@ import {
 } from './ignoredPurgedFiles.js';
 import { purgeLeftovers, type CopyWithPurges } from './purgeLeftovers.js';
 import { markedSalt, saltAfterMark, type SaltMark } from '../../core/model/saltMarks.js';
+import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { printText } from '../../core/phrase.js';
+import { countWithNoun } from '../results/counted.js';
 
 interface PurgedCopy extends CopyWithPurges {
   readonly signer: () => Promise<Signer>;
@@ -103,9 +106,16 @@ async function deleteLateFiles(copy: PurgedCopy, withheld: readonly string[]): P
   const late = withheld.filter((path) => isLateInPurgedFolder(replica, path));
   const nodes = late.flatMap((path) => view.entry(path)!.united).filter(isOwn);
   if (nodes.length === 0) return;
+  const paths = nodes.flatMap((node) => (view.typeOf(node) === 'folder' ? [] : view.pathOf(node)!));
   await tryCommit(copy, 'keep the files of a purged folder on this device', (draft) => {
     for (const node of nodes) draft.add({ op: 'delete', node });
   });
+  if (paths.length === 0) return;
+  const erase = printText(elsewhere(wn('purge', paths.map(workspacePath))));
+  const notice = `you had committed ${countWithNoun(paths.length, 'file')} in a purged folder, which every member can read in the history; to erase that there, too, run in the top folder: ${erase}`;
+  await writeJsonList(replica.ports.storage, NOTICES, [
+    ...new Set([...readPurgeNotices(replica), notice]),
+  ]);
 }
 
 /** Removes the lines that name a purged file from the logs of `wn up` and of schedules. */

@@ -51,6 +51,23 @@ describe('a colleague’s unsent files in a folder that is purged with --ignore'
       }));
   }
 
+  it('are named to their author, who can erase them from the history, too', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = await startPair(world);
+      ben.write('own/diary.md', 'Dear diary\n');
+      await ben.ok('commit', '-m', 'diary');
+      await ann.ok('purge', 'own', '--ignore', '--yes');
+      const { purged } = await ben.ok('sync');
+      assert.match(purged.join('\n'), /every member can read.*: wn purge purged\/diary.md$/m);
+      await ben.ok('sync');
+      await ann.ok('sync');
+      assert.match(await ann.text('log', '-p'), /Dear diary/);
+      await ann.ok('purge', 'purged/diary.md', '--yes');
+      await ben.ok('sync');
+      assert.doesNotMatch(await ann.text('log', '-p'), /Dear diary/);
+      assert.equal(ben.read('own/diary.md'), 'Dear diary\n');
+    }));
+
   it('stay, too, beside a shared file that the colleague has moved there', () =>
     inWorld(async (world) => {
       const [ann, ben] = await startPair(world);
