@@ -76,7 +76,8 @@ export async function serveBoard(
   // A board under a claim makes its changes under that claim, so it can't stand in for another.
   const isUnderClaim = tokenFromFlagOrEnv(context, repository, undefined) !== undefined;
   const other = isUnderClaim ? null : await locator.findOther();
-  if (other !== null && port === null && phone === null)
+  const isOfOther = other !== null && (port === null || other.origin.endsWith(`:${port}`));
+  if (isOfOther && phone === null)
     return ready({ address: `${other.origin}${path}?key=${other.key}`, isOfOther: true });
 
   const live = new LiveWorkspace(context, repository);

@@ -37,11 +37,14 @@ export default class RevParse extends WnCommand<typeof RevParse, RevParseResult>
     const { rev = '@' } = this.args;
     const revision = await revisionArgument(this.context, replica, rev);
     const commit = commitOfRevision(revision);
-    if (commit === null)
-      throw new WnError('usage', `${rev} names no single commit`, { hint: say`see: ${wn('log')}` });
     const chars = this.flags.short ? SHORT_ID_CHARS : undefined;
-    const merged = revision.isByPosition === true ? idOfMoment(replica, revision, chars) : null;
-    return { value: merged ?? idOfCommit(replica, commit).slice(0, chars) };
+    // No id names a release, whose parts come from several moments.
+    const namesFiles = revision.isByPosition === true || (revision.tag && !revision.parts);
+    const value =
+      (namesFiles ? idOfMoment(replica, revision, chars) : null) ??
+      (commit && idOfCommit(replica, commit).slice(0, chars));
+    if (value !== null) return { value };
+    throw new WnError('usage', `${rev} names no single commit`, { hint: say`see: ${wn('log')}` });
   }
 
   protected render({ value }: RevParseResult, out: TextOutput): void {

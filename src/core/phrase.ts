@@ -122,6 +122,24 @@ export function named(subject: string): Subject {
   return new Subject(subject);
 }
 
+class ExceptInCommand extends Phrase {
+  constructor(
+    private readonly command: string,
+    private readonly text: UserText,
+  ) {
+    super();
+  }
+
+  print(invocation: Invocation): string {
+    return invocation.command === this.command ? '' : printText(this.text, invocation);
+  }
+}
+
+/** For advice that would mean something else to one command. */
+export function exceptIn(command: string, text: UserText): UserText {
+  return new ExceptInCommand(command, text);
+}
+
 class ByReader extends Phrase {
   constructor(
     private readonly plain: UserText,

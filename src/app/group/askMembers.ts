@@ -19,7 +19,7 @@ import {
 import { FORKED_LEDGER_HINT, isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import { firstConnection } from '../../core/firstConnection.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, exceptIn, type UserText } from '../../core/phrase.js';
 import { isPeerTooOld } from '../../sync/session/refusal.js';
 import { toWnError } from '../workspace/failure.js';
 import type { Contact } from './contacts.js';
@@ -279,10 +279,10 @@ function blockedGroup(cause: WnError): WnError {
 function unreachableGroup(cause: WnError | null): WnError {
   const why = cause === null ? 'no voter answered in time' : whyUnreachable(cause);
   const wait = cause !== null && isOverloaded(cause) ? IF_BUSY : IF_SILENT;
-  const last = cause !== null && isRefusedRecordsError(cause) ? FORKED_LEDGER_HINT : wait;
+  const last = cause !== null && isRefusedRecordsError(cause) ? say`; ${FORKED_LEDGER_HINT}` : wait;
   return new WnError('no_quorum', UNREACHABLE + why, {
     safe: 'nothing was changed',
-    hint: say`try again later, and make ordinary commits meanwhile; ${last}`,
+    hint: say`try again later, and make ordinary commits meanwhile${last}`,
     ...(cause !== null && { cause }),
   });
 }
@@ -293,6 +293,8 @@ const UNREACHABLE = 'the consensus group can’t be reached: ';
 function whyUnreachable({ message }: WnError): string {
   return message.replace(UNREACHABLE, '');
 }
-const IF_BUSY = 'to wait longer for a turn: --timeout 60s';
+/** For `wn job submit`, that flag limits the job's attempts. */
+const aboutTimeout = (text: string): UserText => exceptIn('job submit', `; ${text}: --timeout 60s`);
+const IF_BUSY = aboutTimeout('to wait longer for a turn');
 /** Offers no recovery, which may drop decisions: silence doesn't show that a voter is lost. */
-const IF_SILENT = say`on a slow link, wait longer: --timeout 60s; to see who answers: ${wn('anchors status')}`;
+export const IF_SILENT = say`${aboutTimeout('on a slow link, wait longer')}; to see who answers: ${wn('anchors status')}`;

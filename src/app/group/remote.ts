@@ -41,7 +41,7 @@ import { formerAnchorRemotes } from '../remotes/learnedRemotes.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { hasUnlistedStandIn, recordBatchAfter } from '../workspace/ledger.js';
-import { askUntilAnswered } from './askMembers.js';
+import { askUntilAnswered, IF_SILENT } from './askMembers.js';
 import type { CommitCarrier } from './commitCarrier.js';
 import {
   dialersForGroup,
@@ -438,15 +438,13 @@ function voteWasLost(cause: WnError): WnError {
 }
 
 function onlyOriginalDecides(cause: WnError, mayBeSlow: boolean): WnError {
-  const ifSlow = mayBeSlow
-    ? say`on a slow link, wait longer: --timeout 60s; to see who answers: ${wn('anchors status')}; `
-    : '';
+  const ifSlow = mayBeSlow ? IF_SILENT : '';
   return new WnError(
     'no_quorum',
     `this is a copy, and only the original can decide: ${cause.message}`,
     {
       safe: 'nothing was changed',
-      hint: say`add the original as a remote: ${wn('remote add', ['NAME', 'ADDRESS'])}; ${ifSlow}only if it is lost for good: ${wn('anchors recover')}`,
+      hint: say`add the original as a remote: ${wn('remote add', ['NAME', 'ADDRESS'])}${ifSlow}; only if it is lost for good: ${wn('anchors recover')}`,
       cause,
     },
   );

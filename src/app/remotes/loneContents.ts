@@ -49,7 +49,7 @@ export function loneContentsAdvice(replica: Replica): Advice | null {
   const why = `${firstFew(partial)} ${partial.length === 1 ? 'leaves' : 'leave'} folders out`;
   return {
     message: `only this device has the content of ${firstFew(paths)}, because ${why}`,
-    repair: say`add a remote that keeps all files: ${wn('remote add', ['NAME', 'ADDRESS'])}; or see there what it leaves out: ${elsewhere(wn('status'))}`,
+    repair: say`add a remote that keeps all files: ${wn('remote add', ['NAME', 'ADDRESS'])}; to see what a remote leaves out, run in its copy: ${elsewhere(wn('status'))}`,
   };
 }
 

@@ -131,7 +131,7 @@ export function renderFollowReport(what: FollowReport, out: TextOutput): void {
 
 /** Lists incoming changes that can't be written until the user commits local changes. */
 function renderWaiting(
-  { waiting, crossings = [], blocked = [] }: SyncResult,
+  { waiting, refused, crossings = [], blocked = [] }: SyncResult,
   out: TextOutput,
 ): void {
   const mark = out.style.yellow('!');
@@ -152,6 +152,8 @@ function renderWaiting(
         : say`a file of yours is in its way, which ${ignored ? 'stays on this device' : 'this device may not commit'}; ${hint}`,
     ]),
   );
+  for (const { path } of refused)
+    hints.getOrInsert(path, 'it waits for your change, which is left out');
   for (const path of waiting) {
     if (crossed.has(path) || isBelowAnyFolder(path, crossed)) continue;
     const why = hints.get(path) ?? say`it waits until you commit your change: ${wn('commit')}`;
