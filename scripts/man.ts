@@ -23,7 +23,7 @@ import {
 } from './manualText.js';
 
 /** Date of the last change to the manual's form. Fixed, so that the pages are reproducible. */
-const DATE = '2026-12-28';
+const DATE = '2027-01-09';
 
 /** Escapes text for roff. */
 function escapeRoff(text: string): string {

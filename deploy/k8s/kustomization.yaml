@@ -12,4 +12,4 @@ resources:
 images:
   - name: wn
     newName: registry.example/wn
-    newTag: 0.10.0
+    newTag: 0.11.0

@@ -1,3 +1,3 @@
 /** The version of this program. Generated from package.json by `npm run gen`. */
 
-export const VERSION = '0.10.0';
+export const VERSION = '0.11.0';

@@ -1,0 +1,1 @@
+export default (job) => job.run(['echo', 'a step']);

@@ -1,0 +1,6 @@
+types:
+  task:
+    match: tasks/*.md
+    fields:
+      labels: {type: set}
+      votes: {type: counter}
