@@ -63,7 +63,7 @@ export async function oldVersionsNotes(replica: Replica, remote: string): Promis
   const missing = await missingOldVersions(replica);
   const isWanted = (ref: BlobRef): boolean =>
     [...missingChunkHashes(replica.blobs, [ref])].some((hash) => replica.wanted.has(hash));
-  const wanted = missing.filter(isWanted).length;
+  const wanted = replica.wanted.list(1).length === 0 ? 0 : missing.filter(isWanted).length;
   const skipped = missing.length - wanted;
   return [
     skipped > 0

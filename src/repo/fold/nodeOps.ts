@@ -57,14 +57,20 @@ export function liveOpsExceptText(source: Source, node: NodeId): Iterable<NodeOp
 
 /**
  * Like `liveOpsExceptText` for many worknodes, commit by commit. One worknode after the other would
- * read each commit again for each of them, once the history is larger than the cache.
+ * read each commit again for each of them, once the history is larger than the cache. `newestMax` says how
+ * many of a worknode's newest ops are enough.
  */
 export function liveOpsOnNodesExceptText(
   source: Source,
   nodes: readonly NodeId[],
+  newestMax: (node: NodeId) => number = () => Infinity,
 ): Iterable<NodeOp> {
+  const touchesOf = (node: NodeId, max: number): readonly NodeOpRef[] =>
+    max === Infinity
+      ? opRefsOfNode(source.tables, node)
+      : Iterator.from(newestOpRefsOfNode(source.tables, node)).take(max).toArray();
   const places = nodes
-    .flatMap((node) => opRefsOfNode(source.tables, node))
+    .flatMap((node) => touchesOf(node, newestMax(node)))
     .flatMap((touch) => (touch.isText ? [] : liveLocation(source.history, touch)));
   return liveOpsAt(
     source,

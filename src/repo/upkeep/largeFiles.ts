@@ -17,6 +17,10 @@ import {
   type BlobWrite,
 } from '../blobs/wanted.js';
 import { omitsFolders, OmittedFolders } from '../omittedFolders.js';
+import { LARGE_FILE_BYTES } from '../../core/limits.js';
+
+/** Otherwise a server would read all earlier builds of each page at each release. */
+const SMALL_VERSIONS_READ_MAX = 16;
 
 export interface OldVersion {
   readonly ref: BlobRef;
@@ -69,9 +73,10 @@ export async function largeFiles(replica: ReplicaState): Promise<readonly LargeF
 export function bodyChangesByNode(
   replica: ReplicaState,
   nodes: readonly NodeId[],
+  newestMax?: (node: NodeId) => number,
 ): ReadonlyMap<NodeId, readonly BodyChange[]> {
   const changes: BodyChange[] = [];
-  for (const { op, at } of liveOpsOnNodesExceptText(replica, nodes)) {
+  for (const { op, at } of liveOpsOnNodesExceptText(replica, nodes, newestMax)) {
     if (op.op !== 'field' || op.path[0] !== ATTRIBUTE.body) continue;
     changes.push({ node: op.node, timeMs: hlcMs(stampTime(at)), ref: blobOfBodyOp(op) });
   }
@@ -101,7 +106,13 @@ export function similarChunksHere(
     ...chunkHashesOfBlobs(blobs, ref ? [ref] : []),
   ];
   const isHere = (ref: BlobRef): boolean => view.holdsBlob(ref);
-  return [...bodyChangesByNode(replica, nodes).values()].flatMap((changes) => {
+  const newestMax = (node: NodeId): number => {
+    const [current] = currentBlobRefs(replica.fold.node(node));
+    return current !== undefined && current.size <= LARGE_FILE_BYTES
+      ? SMALL_VERSIONS_READ_MAX
+      : Infinity;
+  };
+  return [...bodyChangesByNode(replica, nodes, newestMax).values()].flatMap((changes) => {
     const refs = changes.flatMap(({ ref }) => ref ?? []);
     const at = refs.findLastIndex((ref) => chunksOf(ref).some((hash) => wanted.has(hash)));
     if (at === -1) return [];
