@@ -1,5 +1,5 @@
 /** Finds the commits that make the files at a trigger's paths differ between two states. */
-import { hlcMs } from '../../core/model/hlc.js';
+import { hlcMs, HLC_MAX } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { commitKey, includes, type CommitRef } from '../../repo/history/api.js';
 import {
@@ -14,6 +14,7 @@ import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { foldersAboveAny, matchesPathFilter, overlapsPathFilter } from '../../tree/paths/names.js';
 import { isOnlyOfJobs } from '../builds/builds.js';
 import { JOBS_FOLDER } from '../model/job.js';
+import type { NodeOpRef } from '../../repo/indexQueries.js';
 
 export interface WatchedCommit {
   /** An ordinary commit, or the index of a strong one. */
@@ -43,14 +44,15 @@ export function changesBetween(
   now: StateAtMoment,
   paths: readonly string[],
 ): WatchedChanges {
-  const { history, strong, index } = replica;
+  const { history, strong } = replica;
   const base = stateAtMomentSync(replica, moment);
   const revived = new Set(moment.verdicts?.dead.map(commitKey));
   const commits = new Map<string | number, WatchedCommit>();
+  const newFrom = revived.size > 0 ? 0n : firstTimeAfter(replica, base, now);
   let isRejudged = false;
   for (const [node, isNewcomer] of changedNodes(replica, base, now, paths)) {
     isRejudged ||= base.rejudged?.has(node) === true;
-    for (const op of index.opRefs(node)) {
+    for (const op of opsFrom(replica, node, isNewcomer ? 0n : newFrom)) {
       const ref = { log: history.logOfNumber(op.log), seq: op.seq };
       const isNew = !includes(base.frontier, ref) || revived.has(commitKey(ref));
       if (op.isTimes || !(isNew || isNewcomer) || !includes(now.frontier, ref)) continue;
@@ -68,6 +70,25 @@ export function changesBetween(
   return { commits: [...commits.values()].sort((a, b) => a.timeMs - b.timeMs), isRejudged };
 }
 
+/** No op that only `now` has is earlier. */
+function firstTimeAfter({ history }: Replica, base: StateAtMoment, now: StateAtMoment): bigint {
+  return now.frontier.entries().reduce((first, [log, last]) => {
+    const seq = (base.frontier.get(log) ?? -1) + 1;
+    const time = seq > last ? first : (history.record({ log, seq })?.hlc ?? 0n);
+    return time < first ? time : first;
+  }, HLC_MAX);
+}
+
+/** Oldest first. A file may have thousands of earlier ops, which this doesn't read. */
+function opsFrom({ index }: Replica, node: NodeId, time: bigint): readonly NodeOpRef[] {
+  const ops: NodeOpRef[] = [];
+  for (const op of index.newestOpRefs(node)) {
+    if (op.time < time) break;
+    ops.push(op);
+  }
+  return ops.reverse();
+}
+
 /** Each with true if it has come to the paths since `base`, so that nobody has looked at its past. */
 function changedNodes(
   replica: Replica,
@@ -83,7 +104,10 @@ function changedNodes(
   );
   for (const node of new Set([...touched, ...tops])) {
     if (node === replica.root || isOnlyOfJobs(replica, node)) continue;
-    const [before, after] = [base.view.pathOf(node), now.view.pathOf(node)];
+    const after = now.view.pathOf(node);
+    // Asking for the earlier path folds the file's history again, and most files haven't moved.
+    const hasStayed = after !== null && base.view.entry(after)?.united.includes(node) === true;
+    const before = hasStayed ? after : base.view.pathOf(node);
     const isConcerned = [before, after].some((path) =>
       before === after ? isWatched(path, paths) : path !== null && overlapsPathFilter(path, paths),
     );
