@@ -68,6 +68,7 @@ describe('tree/secrets: what is refused', () => {
       ...['PASSWORD=tulip', 'DB_PIN=4711', 'apiKey: 7Hq2xV9s', 'PASSWORD="your2 is mine"'],
       ...['# DB_PASSWORD=7Hq2xV9s', 'KEY=${A:-7Hq2xV9s}', 'DB=pg://a:7Hq2xV9s@${HOST}'],
       ...['SECRET=/7Hq2xV9s+Ab', 'PASSWORD=$ecret7Hq2', 'DBPASS=tulip#42'],
+      'PORT=3000 # DB_PASSWORD=7Hq2xV9s',
     ];
     const whole = (line: string) => `${harmless.join('\r\n')}\r\n${line}`;
     for (const name of ['.env.production', '.env.test.local', '.env.dist.local', 'app.env']) {

@@ -112,7 +112,7 @@ async function deleteLateFiles(copy: PurgedCopy, withheld: readonly string[]): P
   });
   if (paths.length === 0) return;
   const erase = printText(elsewhere(wn('purge', paths.map(workspacePath))));
-  const notice = `you had committed ${countWithNoun(paths.length, 'file')} in a purged folder, which every member can read in the history; to erase that there, too, run in the top folder: ${erase}`;
+  const notice = `you had committed ${countWithNoun(paths.length, 'file')} in a purged folder, which every member can read in the history; to erase that there, too, a member who may purge can run in the top folder: ${erase}`;
   await writeJsonList(replica.ports.storage, NOTICES, [
     ...new Set([...readPurgeNotices(replica), notice]),
   ]);

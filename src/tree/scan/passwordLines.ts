@@ -45,7 +45,8 @@ const PASSWORD_CHARS_MIN = 4;
 const JUDGED_CHARS_MAX = 1_000;
 
 function linesOfEnvironment(text: string, doubtsWords: boolean): readonly SecretInText[] {
-  return [...text.matchAll(/^.*\S/gm)].flatMap((match) => {
+  const comments = text.matchAll(/(?<=\S[ \t]{1,40})#.*\S/g);
+  return [...text.matchAll(/^.*\S/gm), ...comments].flatMap((match) => {
     const [, name = '', ...forms] = ASSIGNMENT.exec(match[0].slice(0, JUDGED_CHARS_MAX)) ?? [];
     const value = forms.join('').trim();
     const [isMarked, isLiteral] = [nameMarksSecret(name), couldBeSecret(value)];
