@@ -261,7 +261,9 @@ export class Releases {
 
   /** Whether a release has finished, and no later move has taken it back. */
   isGood({ move, record }: BuildMove): boolean {
-    for (const { move: good, build } of this.inForce()) {
+    for (const { move: good, build } of record.undoes === undefined
+      ? this.inForce()
+      : this.good()) {
       if (build === record.build && good.state.id === move.state.id) return true;
       if (good.hlc < move.hlc) break;
     }

@@ -34,7 +34,12 @@ const [RED, NOT_RED] = [
   new Set<unknown>(['succeeded', 'cancelled']),
 ];
 
-/** Oldest first. With `mayWrite`, it notes the runs that it needn't read again. */
+const RUNS_PEEKED_MAX = 20;
+
+/**
+ * Oldest first. With `mayWrite`, it notes the runs that it needn't read again. Without, each call would
+ * read all runs since the last sync, so it leaves the older ones to the next sync.
+ */
 export async function untoldFailedRuns(
   replica: Replica,
   mayWrite: boolean,
@@ -45,11 +50,8 @@ export async function untoldFailedRuns(
     const told = stored.find(({ path }) => path === trigger)?.number ?? 0;
     const failed: FailedRun[] = [];
     let [lastEnded, repairedBy] = [told, undefined as string | undefined];
-    for (const { node: run, name: job, number } of runsDownFrom(
-      replica,
-      trigger,
-      lastRunNumber(replica, node),
-    )) {
+    const runs = runsDownFrom(replica, trigger, lastRunNumber(replica, node));
+    for (const { node: run, name: job, number } of mayWrite ? runs : runs.take(RUNS_PEEKED_MAX)) {
       if (number <= told) break;
       const [state, notified] = [
         jobFieldValue(replica, run, 'state'),

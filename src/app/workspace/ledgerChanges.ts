@@ -3,7 +3,7 @@ import { Ledger } from '../../consensus/ledger/ledger.js';
 import { LEDGER_CHECKPOINT_PATH } from '../../consensus/ledger/ledgerIndex.js';
 import { isLedgerDamage } from '../../consensus/ledger/records.js';
 import type { Basis } from '../../consensus/strong/basis.js';
-import { storageOf } from '../../consensus/strong/configuration.js';
+import { CONFIGURATION_CODEC, storageOf } from '../../consensus/strong/configuration.js';
 import { genesisOf } from '../../consensus/strong/group.js';
 import { isWorknodeEffect } from '../../consensus/strong/outcome.js';
 import { rosterRecordsIn } from '../../consensus/strong/rosterRequest.js';
@@ -17,6 +17,7 @@ import type { StrongChange } from '../../core/model/strong.js';
 import type { Storage } from '../../core/ports.js';
 import type { DecidedEntry, RosterEntry, StrongLogUpdate } from '../../repo/strong/api.js';
 import { damageNotes } from './ledgerDamage.js';
+import { encodeCanonical } from '../../core/encoding/canonical.js';
 
 /** The effects of the ledger in `storage` after an entry, as far as the ledger is readable. */
 export async function readStrongChangesAfter(
@@ -43,7 +44,8 @@ export function withoutCheckpoint(storage: Storage): Storage {
 /** What the entries after `after` change in the replica. */
 export function ledgerChangesAfter(ledger: Ledger, after: number): StrongLogUpdate {
   const { index, successions, configuration, entryHash } = ledger.state;
-  const update = { index, ...changesOf(ledger, after), successions };
+  const encoded = encodeCanonical(CONFIGURATION_CODEC.encode(configuration));
+  const update = { index, ...changesOf(ledger, after), successions, configuration: encoded };
   const storage = storageOf(configuration);
   if (storage === null) return update;
   const { seat, address } = storage;

@@ -6,7 +6,12 @@ import type { NodeId } from '../../core/model/ids.js';
 import { commitsOfChange, includes } from '../../repo/history/api.js';
 import { nodeOpsInCommits, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { lastRunNumber, listTriggers, runsDownFrom } from '../../tree/history/triggerRuns.js';
+import {
+  belongsToRun,
+  lastRunNumber,
+  listTriggers,
+  runsDownFrom,
+} from '../../tree/history/triggerRuns.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { stateOfJob } from '../builds/builds.js';
 import { jobOfNode, type LoadedJob } from '../client/load.js';
@@ -49,7 +54,11 @@ export class RunResults {
       (!('at' in commit) && replica.history.record(commit)?.state !== 'live')
     )
       return [];
-    const changed = Array.from(this.nodesOf(commit), (node) => lastKnownPath(replica.view, node));
+    const nodes = [...this.nodesOf(commit)];
+    // A worker clears away hundreds of files at once.
+    if (nodes.length > 0 && [nodes[0]!, nodes.at(-1)!].every((node) => belongsToRun(replica, node)))
+      return [];
+    const changed = nodes.map((node) => lastKnownPath(replica.view, node));
     return triggers.flatMap(({ name, last, paths }) => {
       const isAt = (some: readonly string[]): boolean =>
         changed.some((path) => isWatched(path, some));

@@ -2,7 +2,16 @@
 import { encodeRosterRecord, type RosterRecord } from '../../caps/roster/records.js';
 import { equalBytes } from '../../core/bytes.js';
 import { hashEncoded } from '../../core/model/crypto.js';
-import { hex, id, list, record, text, uint, type Decoded } from '../../core/encoding/codec.js';
+import {
+  bytes,
+  hex,
+  id,
+  list,
+  record,
+  text,
+  uint,
+  type Decoded,
+} from '../../core/encoding/codec.js';
 import type { WnError } from '../../core/errors.js';
 import { rootNode, type NodeId } from '../../core/model/ids.js';
 import { erasedEffects, purgePlaceholderId } from '../../core/model/purge.js';
@@ -50,6 +59,8 @@ export interface StrongLogUpdate {
   readonly successions: readonly Succession[];
   /** Absent if voters decide. */
   readonly storage?: DecidingStorage;
+  /** The group's configuration at that entry, encoded. */
+  readonly configuration?: Uint8Array;
 }
 
 /** Records after an entry, up to the one at `upTo`. */
@@ -80,6 +91,8 @@ export const EMPTY_STRONG_LOG_UPDATE: StrongLogUpdate = { index: 0, changes: [],
 
 const SUCCESSIONS = { encode: encodeSuccessions, decode: decodeSuccessions };
 const TOKEN = uint('token');
+/** An older version may have folded further entries, so the index is part of it. */
+const CONFIGURATION = record('configuration', { index: uint('index'), encoded: bytes('encoded') });
 const UNREAD_ORDERS = list(
   'orders',
   record('order', { index: uint('index'), request: hex('request') }),
@@ -123,6 +136,12 @@ export class StrongLog {
     return this.tables.read(key.meta('strongStorage'), DECIDING_STORAGE);
   }
 
+  /** As the last update gave it. Null if only the ledger knows it. */
+  get configuration(): Uint8Array | null {
+    const stored = this.tables.read(key.meta('strongConfiguration'), CONFIGURATION);
+    return stored?.index === this.index ? stored.encoded : null;
+  }
+
   /** The latest fencing token; 0 if there was none. */
   get lastToken(): number {
     return this.tables.read(key.meta('fencingToken'), TOKEN) ?? 0;
@@ -151,6 +170,9 @@ export class StrongLog {
     if (storage !== undefined)
       this.tables.write(key.meta('strongStorage'), DECIDING_STORAGE, storage);
     else if (this.storage !== null) this.tables.remove(key.meta('strongStorage'));
+    const { configuration: encoded } = update;
+    if (encoded !== undefined)
+      this.tables.write(key.meta('strongConfiguration'), CONFIGURATION, { index, encoded });
     this.tables.put(key.meta('strong'), encodeSeq(index));
     this.folded = index;
     if (added.length > 0) this.takeRoster(added.flatMap(({ records }) => records));
