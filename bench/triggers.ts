@@ -123,10 +123,10 @@ async function withRuns(root: string, count: number): Promise<Copy> {
     const ended = worker.ended();
     await workspace.commit({ message: `edit ${number}`, paths: ['app.c'] });
     await ended;
+    // The worker clears old runs away once a minute. Both logs then end with the same kinds of commits.
+    if (number === count - FEW_RUNS) await setTimeout(75_000);
   }
   await workspace.close();
-  // The worker clears old runs away once a minute.
-  if (count > FEW_RUNS) await setTimeout(75_000);
   await worker.stop();
   return copy;
 }

@@ -140,9 +140,9 @@ function differences(old: unknown, fresh: unknown, path: string): string[] {
 }
 
 function compareLists(old: readonly unknown[], fresh: readonly unknown[], path: string): string[] {
-  // Rights are in the order of their random ids. Flags, settings and the doctor's findings may get new
-  // neighbours; a new problem still shows in the doctor's count and exit code.
-  const mayGrow = /\.(flags|findings)$/.test(path) || (isObject(old[0]) && 'allowed' in old[0]);
+  // Rights are in the order of their random ids. Commands, flags, settings and the doctor's findings may
+  // get new neighbours; a new problem still shows in the doctor's count and exit code.
+  const mayGrow = /\.(commands|flags|findings)$/.test(path) || (isObject(old[0]) && 'allowed' in old[0]);
   if (mayGrow || (path.endsWith('.revoked') && old.length === fresh.length)) {
     return old.flatMap((item, at) => {
       const candidates = fresh.map((each) => differences(item, each, `${path}.${at}`));
