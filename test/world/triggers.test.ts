@@ -47,6 +47,16 @@ describe('a trigger', () => {
         );
       }));
 
+  it('has its due run created and run by one `wn worker --once`', () =>
+    inWorld(async (world) => {
+      const { ann } = await startTeam(world, 1, 0);
+      await ann.ok(...CI, '--', 'true');
+      for (const number of [1, 2, 3]) {
+        await commitAndSync(ann, 'src/app', `${number}\n`);
+        assert.match(await ann.text('worker', '--once'), RegExp(`ci-${number} .*succeeded`));
+      }
+    }));
+
   it('marks each commit with its first run, and hides the records of runs at a terminal', () =>
     inWorld(async (world) => {
       const { ann, settle } = await startTeam(world);

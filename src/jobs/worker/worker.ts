@@ -415,7 +415,11 @@ export class Worker {
     const isTaken = await this.startJob(found).finally(() => updateFilesAfterDecision(this.live));
     if (!isTaken) await queue.noteLostRace(found);
     else if (this.attempts.has(found.job.name)) queue.noteStart(found);
-    else await queue.readAgain(found);
+    else {
+      // The notification of this decision may come too late for `--once`, which must take a new run.
+      queue.markStale();
+      await queue.readAgain(found);
+    }
     return isTaken;
   }
 
