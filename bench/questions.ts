@@ -39,7 +39,9 @@ function cloneFirstParents(source: string): void {
 
 try {
   const env = { WN_HOME: join(top, 'home') };
-  const imported = run([...WN, 'import', 'git', resolve(from), 'wn'], { cwd: top, env });
+  // Exit code 3 means that a file which looks like a secret was left out.
+  const importer = ['sh', '-c', '"$@" || [ $? = 3 ]', 'sh', ...WN, 'import', 'git'];
+  const imported = run([...importer, resolve(from), 'wn'], { cwd: top, env });
   // As after a clone. The import's own index has more checkpoints of recent texts.
   run([...WN, '-C', 'wn', 'reindex'], { cwd: top, env });
   cloneFirstParents(resolve(from));

@@ -57,6 +57,33 @@ describe('a trigger', () => {
       }
     }));
 
+  it('marks a large commit only if it has changed a watched file', () =>
+    inWorld(async (world) => {
+      const { ann, settle } = await startTeam(world);
+      await ann.ok(...CI, '--', 'true');
+      await settle();
+      for (const [message, ...folders] of [
+        ['beside', 'docs'],
+        ['inside', 'docs', 'src'],
+        ['beside many', 'docs'],
+      ]) {
+        for (const folder of folders)
+          for (let n = 0; n < (folder === 'src' ? 400 : 150); n++)
+            ann.write(`${folder}/${n}.txt`, `${message} ${n}\n`);
+        await ann.ok('sync', '-m', message!);
+        await settle();
+      }
+      await commitAndSync(ann, 'src/app', 'two\n');
+      await settle();
+      const { items } = await ann.ok('log', '-n', '0');
+      const results = (message: string) => items.find(({ msg }) => msg === message).results;
+      assert.deepEqual(['beside', 'inside', 'beside many'].map(results), [
+        undefined,
+        [{ job: 'ci-2', state: 'succeeded' }],
+        undefined,
+      ]);
+    }));
+
   it('marks each commit with its first run, and hides the records of runs at a terminal', () =>
     inWorld(async (world) => {
       const { ann, settle } = await startTeam(world);

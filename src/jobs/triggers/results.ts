@@ -3,7 +3,7 @@ import type { TimelineCommit } from '../../app/results/timeline.js';
 import { lowerBound } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { commitsOfChange, includes } from '../../repo/history/api.js';
+import { commitKey, commitsOfChange, includes } from '../../repo/history/api.js';
 import { nodeOpsInCommits, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import {
@@ -17,6 +17,8 @@ import { stateOfJob } from '../builds/builds.js';
 import { jobOfNode, type LoadedJob } from '../client/load.js';
 import type { JobState } from '../model/job.js';
 import { isWatched } from './changes.js';
+
+const READ_OPS_MAX = 200;
 
 export interface CommitResult {
   readonly job: string;
@@ -54,19 +56,47 @@ export class RunResults {
       (!('at' in commit) && replica.history.record(commit)?.state !== 'live')
     )
       return [];
-    const nodes = [...this.nodesOf(commit)];
-    // A worker clears away hundreds of files at once.
-    if (nodes.length > 0 && [nodes[0]!, nodes.at(-1)!].every((node) => belongsToRun(replica, node)))
-      return [];
-    const changed = nodes.map((node) => lastKnownPath(replica.view, node));
+    let changed: readonly string[] | undefined;
+    const isAt = (paths: readonly string[]): boolean =>
+      this.changesByIndex(commit, paths) ??
+      (changed ??= this.changedPaths(commit)).some((path) => isWatched(path, paths));
     return triggers.flatMap(({ name, last, paths }) => {
-      const isAt = (some: readonly string[]): boolean =>
-        changed.some((path) => isWatched(path, some));
       const run = isAt(paths) ? this.firstWith(name, last, commit) : null;
       // Anybody can write a result, but a refused run's result doesn't count.
       const counts = run?.refusal === null && isAt(run.job.at?.paths ?? []);
       return counts ? { job: run.job.name, state: run.job.state } : [];
     });
+  }
+
+  /** Spares reading a large commit, such as the first. Null if reading the commit costs less. */
+  private changesByIndex(commit: TimelineCommit, paths: readonly string[]): boolean | null {
+    if ('at' in commit || commit.autosaves !== undefined) return null;
+    const { history, index, view } = this.replica;
+    const parts = commitsOfChange(history, commit);
+    let left = parts.reduce((sum, part) => sum + history.record(part)!.ops, 0);
+    if (left <= READ_OPS_MAX) return null;
+    const [keys, firstTime] = [new Set(parts.map(commitKey)), history.record(parts[0]!)!.hlc];
+    const tops = paths.flatMap((path) =>
+      path === '' ? view.root : (view.entry(path)?.united ?? []),
+    );
+    for (const node of index.nodesEverBelow(tops, (each) => view.typeOf(each) === 'folder')) {
+      if (left-- === 0) return null;
+      for (const { time, log, seq, isTimes } of index.newestOpRefs(node)) {
+        if (time < firstTime) break;
+        const isOwn = !isTimes && keys.has(commitKey({ log: history.logOfNumber(log), seq }));
+        if (isOwn && isWatched(lastKnownPath(view, node), paths)) return true;
+      }
+    }
+    return false;
+  }
+
+  private changedPaths(commit: TimelineCommit): readonly string[] {
+    const { replica } = this;
+    const nodes = [...this.nodesOf(commit)];
+    // A worker clears away hundreds of files at once.
+    const ends = [...nodes.slice(0, 1), ...nodes.slice(-1)];
+    if (ends.every((node) => belongsToRun(replica, node))) return [];
+    return nodes.map((node) => lastKnownPath(replica.view, node));
   }
 
   private nodesOf(commit: TimelineCommit): ReadonlySet<NodeId> {

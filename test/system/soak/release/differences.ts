@@ -142,7 +142,8 @@ function differences(old: unknown, fresh: unknown, path: string): string[] {
 function compareLists(old: readonly unknown[], fresh: readonly unknown[], path: string): string[] {
   // Rights are in the order of their random ids. Commands, flags, settings and the doctor's findings may
   // get new neighbours; a new problem still shows in the doctor's count and exit code.
-  const mayGrow = /\.(commands|flags|findings)$/.test(path) || (isObject(old[0]) && 'allowed' in old[0]);
+  const mayGrow =
+    /\.(commands|flags|findings)$/.test(path) || (isObject(old[0]) && 'allowed' in old[0]);
   if (mayGrow || (path.endsWith('.revoked') && old.length === fresh.length)) {
     return old.flatMap((item, at) => {
       const candidates = fresh.map((each) => differences(item, each, `${path}.${at}`));
@@ -187,7 +188,7 @@ function hide(text: string): string {
     .replace(/\b(wn-[a-z]+-\d)\.[\w\n.-]+/g, '[$1]')
     .replace(/^\d+\.\d+\.\d+$|(?<=\bwn )\d+\.\d+\.\d+/g, '[VERSION]')
     .replace(/(?<=^bytes +logs \d+, blobs \d+, .*)\d+/gm, '[SIZE]')
-    .replace(/(?<=^strong\/lost\/\d+-)[0-9a-f]{16}$/, '[HASH]')
+    .replace(/(?<=\bstrong\/lost\/\d+-)[0-9a-f]{16}\b/g, '[HASH]')
     .replace(/(?<=<!-- )[0-9a-f]{12}(?= \w+ -->)/g, '[HASH]');
   return new Placeholders('[ROOT]').hide(plain);
 }
