@@ -60,7 +60,7 @@ export class BoardLocator implements Disposable {
   }
 
   private signed(run: string, terms: string): string {
-    const mac = createHmac('sha256', this.seed).update(`wn board key ${run} ${terms}`);
+    const mac = createHmac('sha256', this.seed).update(`wn/board-key/1 ${run} ${terms}`);
     return `${terms}.${mac.digest('base64url')}`;
   }
 }
