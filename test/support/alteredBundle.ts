@@ -10,9 +10,11 @@ import {
   readRecord,
   type FramePosition,
 } from '../../src/core/model/frame.js';
+import { nodeDeflate } from '../../src/node/deflate.js';
 import { encodeSegment, nextFramePosition, readSegmentHeader } from '../../src/repo/log/segment.js';
 import { isOrderLog } from '../../src/repo/purge/transfer.js';
 import { magicLineOf } from '../../src/sync/bundle.js';
+import { decompressFrame } from '../../src/sync/compressedFrames.js';
 import {
   digestWithGreetings,
   extendDigest,
@@ -67,8 +69,8 @@ export function alterBundle(file: Uint8Array, change: (commit: Commit) => Commit
   const parts = [file.subarray(0, start)];
   let [digest, ws] = [INITIAL_DIGEST, ''];
   for (let read = readRecord(file, start); read.ok; read = readRecord(file, read.next)) {
-    const message = decodeMessage(read.payload);
-    let frame = read.payload;
+    let frame = decompressFrame(nodeDeflate, read.payload);
+    const message = decodeMessage(frame);
     if (message?.type === 'bundle') ws = message.workspace;
     if (message?.type === 'runs') {
       const runs = message.runs.map((run) => alterRun(run, ws, change));

@@ -121,7 +121,8 @@ export const THRESHOLDS = {
   'repo/startingPoint/load.ts': { FILES_PER_WRITE_MAX: FEW, PIECES_PER_INDEX_WRITE: FEW },
   'repo/startingPoint/pieces.ts': { ITEM_BYTES_MAX: [256, 4_096] },
   'repo/strong/strongHistory.ts': { CHANGES_CACHED_MIN: FEW, ENTRIES_PER_STATE: [1, 3] },
-  'repo/upkeep/dropChunks.ts': { CHUNKS_PER_PACK: FEW },
+  'repo/upkeep/dropChunks.ts': { CHUNKS_PER_PACK: FEW, CHUNKS_PER_SMALL_PACK: [1, 2] },
+  'repo/upkeep/largeFiles.ts': { SMALL_VERSIONS_READ_MAX: [2, 16] },
   'repo/upkeep/repack.ts': { FILES_PER_STEP: [1, 2] },
   'repo/view.ts': { NAMES_CACHED_MIN: FEW },
 
