@@ -85,6 +85,24 @@ describe('a save while wn changes the file', () => {
   });
 
   for (const [verb, prepare] of Object.entries(CHANGES)) {
+    it(`mixes up no contents if a second wn changes another file at any call that ${verb} it`, async () => {
+      for (let moment = 0, hasWritten = true; hasWritten; moment++) {
+        hasWritten = false;
+        fs.writeFileSync(note, 'old');
+        await interrupted(prepare(openWorkDir(root)), (at) => {
+          if (at !== moment) return;
+          const other = openWorkDir(root);
+          other.write('other.md', bytes('other'));
+          other.remove('other.md');
+          hasWritten = true;
+        });
+        const texts = fs
+          .readdirSync(root)
+          .map((name) => fs.readFileSync(`${root}/${name}`, 'utf8'));
+        assert.deepEqual(texts, verb === 'replaces' ? ['arrived'] : [], `at call ${moment}`);
+      }
+    });
+
     for (const way of ['in place', 'by a rename']) {
       it(`is kept if it is made ${way} before any system call that ${verb} it`, async () => {
         for (let moment = 0, hasSaved = true; hasSaved; moment++) {

@@ -8,13 +8,13 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { fsyncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
+import { fsyncFolderSync } from '../disk/durable.js';
 import { unlessMissing } from '../disk/faults.js';
 import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { swapFiles } from '../disk/nativeCalls.js';
 import { isOpenDatabase } from './filesInUse.js';
 import type { BegunRemoval } from './removeFiles.js';
-import { lstatIfExists } from './workFile.js';
+import { lstatIfExists, tempPathOf } from './workFile.js';
 
 /** Two files that have just swapped their names. Paths are absolute. */
 interface SwappedFiles {
@@ -51,7 +51,7 @@ export function finishSwap(swapped: SwappedFiles): boolean {
 /** The result is false, and the file is kept, if it is no longer `old`. */
 export function removeUnlessSaved(target: string, old: fs.Stats, slot: number): BegunRemoval {
   const folder = dirname(target);
-  const aside = `${folder}/${TEMP_PREFIX}removed-${slot}`;
+  const aside = tempPathOf(target, `removed-${slot}`);
   const finish = (isSaved: boolean): boolean => {
     if (!isSaved || lstatIfExists(target) !== undefined) {
       retryWhileHeldSync(() => fs.rmSync(aside, { force: true }));

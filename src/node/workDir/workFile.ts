@@ -3,7 +3,9 @@
  * symlink. Errors are the system's; `workDir.ts` adds the path.
  */
 import * as fs from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
+import { utf8 } from '../../core/bytes.js';
+import { crc32c } from '../../core/encoding/crc32c.js';
 import type { Ownership } from '../../core/modePorts.js';
 import type { WriteOptions } from '../../core/ports.js';
 import {
@@ -102,9 +104,17 @@ export interface OpenTempFile {
 }
 
 /**
+ * Depends on the target's name, because some files are written without the writer's lock, such as
+ * `WN-CONFLICTS.md`. With one temporary name, a file could get the other writer's content.
+ */
+export function tempPathOf(target: string, use: string): string {
+  return `${dirname(target)}/${TEMP_PREFIX}${use}-${crc32c(utf8(basename(target))).toString(36)}`;
+}
+
+/**
  * Writes new content beside `target`, without syncing it. Rights and tags are those of the file
  * at `former`, or else those that the path last had, or of a new file. `slot` tells apart files written
- * at the same time; leftovers of a crash in a slot are replaced.
+ * at the same time; the leftover of the same write is replaced.
  */
 export function writeTemp(
   target: string,
@@ -117,7 +127,7 @@ export function writeTemp(
   const there = former === null ? undefined : lstatIfExists(former);
   const old = there?.isFile() === true ? there : null;
   const { executable = old !== null && (old.mode & RUN_BITS) !== 0, isPrivate = false } = options;
-  const path = `${dirname(target)}/${TEMP_PREFIX}write-${slot}`;
+  const path = tempPathOf(target, `write-${slot}`);
   // Others must not be able to open the file before it has the old one's permissions.
   const fd = openNew(
     path,
