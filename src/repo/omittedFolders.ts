@@ -12,9 +12,8 @@ import { parseFolderList } from './config/folderList.js';
 import { settingOf } from './config/setting.js';
 import { key, type Tables } from './index/tables.js';
 import type { View } from './view.js';
-import { mayHaveOtherSpelling } from '../core/text/nameKey.js';
+import { mayHaveOtherSpelling, isAtOrIn } from '../core/text/nameKey.js';
 import { spellingInView } from './spelling.js';
-import { isAtOrIn } from './past/pathKeys.js';
 
 export const WITHOUT = 'receive.without';
 export const ONLY = 'receive.only';

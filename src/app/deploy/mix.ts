@@ -1,7 +1,7 @@
 /** Makes the state of a release: an earlier state, with some paths from another one. */
 import { WnError } from '../../core/errors.js';
 import { firstFew } from '../../core/text/firstFew.js';
-import { keyOfPath, type StateAtMoment, isAtOrIn } from '../../repo/past/api.js';
+import { keyOfPath, type StateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   partKeysOf,
@@ -20,6 +20,7 @@ import { hashHex } from '../../core/model/crypto.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { showId } from '../../core/model/ids.js';
 import { shortStateId } from '../../core/text/tagName.js';
+import { isAtOrIn } from '../../core/text/nameKey.js';
 
 /** The paths that come from another state, by their keys. The longest key at or above a path decides. */
 export interface ReleaseScope {

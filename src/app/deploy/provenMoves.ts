@@ -4,7 +4,7 @@
  * listings that a holder of `execute` has signed. An anchor runs the same check before it answers.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isAtOrIn, keyOfPath } from '../../repo/past/api.js';
+import { keyOfPath } from '../../repo/past/api.js';
 import type { TagState } from '../../repo/tags/api.js';
 import { differingPaths, isSameFile, type ExactFiles } from '../../tree/commit/exactFiles.js';
 import {
@@ -20,6 +20,7 @@ import { matchesPathFilter, overlapsPathFilter } from '../../tree/paths/names.js
 import type { ReleaseOrder } from './content.js';
 import { isInScope, scopeOf } from './mix.js';
 import type { DeployRun, PlannedMove } from './planner.js';
+import { isAtOrIn } from '../../core/text/nameKey.js';
 
 /** An earlier move, which a holder of `execute` has signed. */
 export interface ShownMove {

@@ -43,7 +43,6 @@ import { purgeLeftovers, type CopyWithPurges } from './purgeLeftovers.js';
 import { markedSalt, saltAfterMark, type SaltMark } from '../../core/model/saltMarks.js';
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { printText } from '../../core/phrase.js';
-import { countWithNoun } from '../results/counted.js';
 
 interface PurgedCopy extends CopyWithPurges {
   readonly signer: () => Promise<Signer>;
@@ -112,7 +111,8 @@ async function deleteLateFiles(copy: PurgedCopy, withheld: readonly string[]): P
   });
   if (paths.length === 0) return;
   const erase = printText(elsewhere(wn('purge', paths.map(workspacePath))));
-  const notice = `you had committed ${countWithNoun(paths.length, 'file')} in a purged folder, which every member can read in the history; to erase that there, too, a member who may purge can run in the top folder: ${erase}`;
+  const files = paths.length === 1 ? '1 file' : `${paths.length} files`;
+  const notice = `you had committed ${files} in a purged folder, which every member can read in the history; to erase that there, too, a member who may purge can run in the top folder: ${erase}`;
   await writeJsonList(replica.ports.storage, NOTICES, [
     ...new Set([...readPurgeNotices(replica), notice]),
   ]);

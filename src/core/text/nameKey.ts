@@ -21,3 +21,8 @@ export function mayHaveOtherSpelling(name: string): boolean {
 export function usualSpellings(name: string): readonly string[] {
   return [...new Set([name, name.normalize('NFC'), name.normalize('NFD')])];
 }
+
+/** For two paths, or two keys. */
+export function isAtOrIn(path: string, top: string): boolean {
+  return top === '' || path === top || path.startsWith(`${top}/`);
+}

@@ -38,6 +38,6 @@ export {
   momentWithAll,
   plainMomentsOf,
 } from './momentParts.js';
-export { isAtOrIn, keyOfPath, PATH_KEY, pathOfKey } from './pathKeys.js';
+export { keyOfPath, PATH_KEY, pathOfKey } from './pathKeys.js';
 export { Replay, type ReplayedState } from './replay.js';
 export { hasOpsBeyond } from './pastFold.js';

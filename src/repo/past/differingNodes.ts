@@ -7,7 +7,7 @@ import type { ReplicaState } from '../replicaState.js';
 import { foldersAbove } from './joinedView.js';
 import { nodeOpsInCommits, type StateAtMoment } from './past.js';
 import { hasOpsBeyond } from './pastFold.js';
-import { isAtOrIn } from './pathKeys.js';
+import { isAtOrIn } from '../../core/text/nameKey.js';
 
 /** Reading a commit costs about as much as reading this many records of worknodes. */
 const RECORDS_PER_COMMIT = 4;

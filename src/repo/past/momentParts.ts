@@ -2,7 +2,7 @@
 import { joinedFrontier } from '../history/frontier.js';
 import type { ReplicaState } from '../replicaState.js';
 import { strongIndexAt, type Moment, type MomentPart } from './past.js';
-import { isAtOrIn } from './pathKeys.js';
+import { isAtOrIn } from '../../core/text/nameKey.js';
 
 /** Of parts that are sorted by key, the one that covers `key`. */
 export function partAt<Part extends { readonly key: string }>(

@@ -16,11 +16,6 @@ export function keyOfPath(path: string): string {
   return path.replace(/[^/]+/g, (name) => hashHex('wn/part/1', utf8(name)).slice(0, 32));
 }
 
-/** For two paths, or two keys. */
-export function isAtOrIn(path: string, top: string): boolean {
-  return top === '' || path === top || path.startsWith(`${top}/`);
-}
-
 /** May be null if none of the views has anything at that path. */
 export function pathOfKey(key: string, views: readonly View[]): string | null {
   const known = key === '' ? '' : foundPaths.get(key);

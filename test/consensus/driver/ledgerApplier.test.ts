@@ -1,13 +1,15 @@
 /** When a voter's entries reach its replica. */
 import assert from 'node:assert/strict';
 import { LedgerApplier } from '../../../src/app/group/ledgerApplier.js';
+import { loneVoterConfiguration } from '../../../src/consensus/strong/configuration.js';
 import { SimClock } from '../../sim/clock.js';
 
 /** A replica that takes 5 ms for each batch, and notes the last entry of each. */
 function setUp() {
   const clock = new SimClock();
   const batches: number[] = [];
-  const state = { index: 0, successions: [], configuration: { voters: [] } };
+  const voter = { id: 1, device: '1'.repeat(64), seat: '2'.repeat(16), address: '' };
+  const state = { index: 0, successions: [], configuration: loneVoterConfiguration(0, voter) };
   const voters = { answer: Promise.resolve(true) };
   const replica = {
     ports: { clock },
