@@ -79,12 +79,18 @@ describe('tree/secrets: what is refused', () => {
       'NODE_ENV=test',
       'LOG_LEVEL=info',
       'MAX_TOKENS=4096',
+      'TZ=UTC',
+      'TZ=America/Argentina/Buenos_Aires',
+      'LANG=en_US.UTF-8',
+      'LOCALE=pt-BR',
       'API=http://localhost:3000/v1',
     ];
     assert.equal(looks('.env.test', ordinary.join('\n')), null);
     assert.equal(looks('.env.d.ts', 'declare const x: string'), null);
     const doubtful = [
       'PASSWORD=test',
+      'PASSWORD=Europe/Berlin',
+      'ZONE=Europe/7Hq2xV9s',
       'HOOK=https://a.example/7Hq2xV9s',
       'DSN=https://7Hq2@a.example',
     ];

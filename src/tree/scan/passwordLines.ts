@@ -40,6 +40,8 @@ const PASSWORD_IN_URL = /:\/\/[^\s:/@]{0,60}:([^\s/@]{6,200})@/;
 /** A number, the name of a stage or of a log's level, or an address that has no room for a token. */
 const ORDINARY_VALUE =
   /^(?:-?\d+(?:\.\d+)?|prod(?:uction)?|dev(?:elopment)?|test(?:ing)?|staging|local(?:host)?|trace|debug|info|warn(?:ing)?|error|silent|\d{1,3}(?:\.\d{1,3}){3}|https?:\/\/[a-z\d.-]+(?::\d+)?(?:\/(?:api|graphql|v\d+))*\/?)$/i;
+const TIME_ZONE_OR_LOCALE =
+  /^(?:UTC|GMT|(?:Africa|America|Asia|Atlantic|Australia|Etc|Europe|Indian|Pacific)(?:\/[A-Z][A-Za-z_-]{1,20}){1,2}|(?:[a-z]{2}(?:[_-][A-Z]{2})?|C)(?:\.(?:UTF-8|utf8))?)$/;
 const PASSWORD_CHARS_MIN = 4;
 /** The judgement of a value takes quadratic time. */
 const JUDGED_CHARS_MAX = 1_000;
@@ -53,7 +55,8 @@ function linesOfEnvironment(text: string, doubtsWords: boolean): readonly Secret
     const line = lineAt(match, ENVIRONMENT_FILE);
     if (isMarked && isLiteral && value.length >= PASSWORD_CHARS_MIN) return line;
     if (couldBeSecret(PASSWORD_IN_URL.exec(value)?.[1] ?? '')) return line;
-    const isHarmless = name !== '' && (!isLiteral || (!isMarked && ORDINARY_VALUE.test(value)));
+    const isOrdinary = ORDINARY_VALUE.test(value) || TIME_ZONE_OR_LOCALE.test(value);
+    const isHarmless = name !== '' && (!isLiteral || (!isMarked && isOrdinary));
     return doubtsWords && !isHarmless && !/^\s*#/.test(match[0]) ? line : [];
   });
 }
