@@ -40,9 +40,9 @@ export function startEngineProcess(): EngineProcess {
   };
 }
 
-/** The CPU time that this process has used. It limits a script that never yields. */
+/** The CPU time that limits a script. Other threads compile code and run modules, so they don't count. */
 export function cpuMs(): number {
-  const { user, system } = process.cpuUsage();
+  const { user, system } = process.threadCpuUsage();
   return (user + system) / 1_000;
 }
 

@@ -19,6 +19,10 @@ describe('a hostile script', function () {
       'for (;;) try { for (;;); } catch {}',
       'ScriptTimeout',
     ],
+    'an endless loop inside each new promise': [
+      'for (;;) new Promise(() => { for (;;); })',
+      'ScriptTimeout',
+    ],
     'an endless chain of promises': [
       'const again = () => Promise.resolve().then(again); await again()',
       /^Script/,

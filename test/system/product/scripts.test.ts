@@ -323,8 +323,9 @@ describe('a script as a job', function () {
     const hostile = {
       loop: [`for (;;);`, /^ScriptTimeout: .*job\.run/],
       bomb: [`const all = []; for (;;) all.push(new Uint8Array(1e5));`, /^ScriptMemory/],
+      // These steps cost least. With others, a slow machine reaches the limit on CPU time first.
       promises: [
-        `await Promise.all(Array.from({ length: 1e6 }, () => job.sleep('1s')));`,
+        `await Promise.all(Array.from({ length: 1e6 }, () => job.log('a')));`,
         /^TooManySteps/,
       ],
     } as const;

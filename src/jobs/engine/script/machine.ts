@@ -19,7 +19,7 @@ export interface ScriptHooks {
    * The time that the script's clock shows. It comes from the records, so a replay sees the same.
    */
   readonly timeMs: number;
-  /** True if the script has exceeded its CPU time, so that the VM must interrupt it. */
+  /** True if the script has exceeded its CPU time, so that the VM must end. */
   readonly isLate: () => boolean;
   readonly onMessage: (message: string) => void;
   /** Called for an unhandled promise rejection, and again if the script handles it later. */
@@ -70,7 +70,12 @@ export class QuickJsInstance {
       memoryLimit: SCRIPT_MEMORY_BYTES_MAX,
       maxStackSize: SCRIPT_STACK_BYTES_MAX,
       timezoneOffset: 0,
-      interruptHandler: () => this.script.isLate(),
+      // QuickJS's own interrupt is an error inside the VM, which `new Promise` turns into a rejection,
+      // so that the script would go on. Disposing of the VM makes the running call throw, whatever it runs.
+      interruptHandler: () => {
+        if (this.script.isLate()) this.vm.dispose();
+        return false;
+      },
       onUnhandledRejection: (...event) => this.script.onRejection(...event),
       moduleLoader: {
         normalize: (from, name) => (from === 'wn:job' ? name : resolveImport(from, name)),

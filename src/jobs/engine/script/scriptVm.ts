@@ -43,7 +43,7 @@ export interface ScriptVmDependencies {
   readonly machines: QuickJsPool;
   /** Identifies the QuickJS build and the prelude. A snapshot works only with the same version. */
   readonly version: string;
-  /** CPU time of this process, so that a script isn't blamed for a busy or sleeping machine. */
+  /** CPU time of this thread, so that a script isn't blamed for a busy or sleeping machine. */
   readonly cpuMs: () => number;
   readonly deflate: Deflate;
 }
@@ -198,6 +198,7 @@ export class ScriptVm implements ScriptHooks {
       const newSteps = steps.filter(({ step }) => step > this.lastReportedStep);
       this.lastReportedStep = this.count;
       const abandoned = this.abandonedWaits();
+      if (this.crash !== null) return this.crash;
       return { state: 'waits', steps: newSteps, ...(abandoned.length > 0 && { abandoned }) };
     }
     if (end === null) {
@@ -226,13 +227,14 @@ export class ScriptVm implements ScriptHooks {
    * Calls into the script, then runs all pending promise callbacks, under the limit of CPU time.
    */
   private compute(begin: (vm: QuickJS) => void): void {
+    if (this.crash !== null) return;
     const { vm } = this.machine;
     this.deadlineMs = this.tools.cpuMs() + SCRIPT_COMPUTE_MS_MAX;
     try {
       begin(vm);
       vm.executePendingJobs();
     } catch (error) {
-      this.crash ??= { state: 'failed', error: toScriptFailure(error) };
+      this.crash ??= { state: 'failed', error: this.isLate() ? TIMEOUT : toScriptFailure(error) };
     }
   }
 
@@ -272,14 +274,13 @@ export class ScriptVm implements ScriptHooks {
   }
 }
 
+const TIMEOUT: Failure = {
+  name: 'ScriptTimeout',
+  message: `the script computed for ${SCRIPT_COMPUTE_MS_MAX / 1_000} seconds without a result of a step; leave heavy work to a program, with job.run`,
+};
+
 function toScriptFailure(error: unknown): Failure {
   const message = error instanceof Error ? error.message : String(error);
-  if (message === 'interrupted') {
-    return {
-      name: 'ScriptTimeout',
-      message: `the script computed for ${SCRIPT_COMPUTE_MS_MAX / 1_000} seconds without a result of a step; leave heavy work to a program, with job.run`,
-    };
-  }
   if (message === 'out of memory') {
     return {
       name: 'ScriptMemory',
