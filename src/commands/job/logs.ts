@@ -34,7 +34,7 @@ export default class JobLogs extends WnCommand<typeof JobLogs, OutputPiece> {
     follow: Flags.boolean({ char: 'f', description: 'Continue with new output as it arrives.' }),
   };
   static override readonly endless = 'follow';
-  static override readonly examples = ['wn job logs nightly', 'wn job logs -f nightly'];
+  static override readonly examples = ['wn job logs backup', 'wn job logs -f backup'];
   static override readonly result =
     '{job, attempt, text}; with -f a line each time, of what is new';
 

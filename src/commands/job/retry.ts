@@ -25,7 +25,7 @@ export default class JobRetry extends JobControlCommand {
   };
   static override readonly result =
     '{job, path, state, waits?, attempt, command, queue, priority, followers?}';
-  static override readonly examples = ['wn job retry nightly', 'wn job retry test-42 --wait'];
+  static override readonly examples = ['wn job retry backup', 'wn job retry test-42 --wait'];
 
   protected readonly steer = queueAgain;
 

@@ -17,7 +17,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
     '--after was deleted, it says why. For a trigger, it says what its next run waits for.\n\n' +
     'For a script, it also shows each step of the last attempt with its result, and how long it took.';
   static override readonly args = jobArgs;
-  static override readonly examples = ['wn job show nightly --json'];
+  static override readonly examples = ['wn job show backup --json'];
   static override readonly result =
     '{job, path, state, waits?, waitsFor, warning?, attempt, command, queue, priority, at?, outputPaths?, on?, daily?, trustsWriters?, lastRun?, env, after, parent?, timeout?, retries, by, byName, ' +
     'worker?, lostWorkers?: [{worker, attempt}], started?, finished?, exit?, reason?, result?, question?, input?, claim?, ' +

@@ -173,6 +173,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
   static override readonly examples = [
     'wn job submit --at HEAD -- make test',
     'wn job submit --at HEAD --output dist -- make dist',
+    'wn job submit --name backup -- ./backup.sh',
     'wn job submit --name ci --on src --on Makefile -- make test',
     'wn job submit --name nightly --daily 03:00 -- ./nightly.sh',
     'wn job submit release.js --input version=1.4',

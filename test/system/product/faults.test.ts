@@ -140,7 +140,9 @@ describe('faults of files and processes', function () {
     const { status, stdout } = spawnSync(line[0] ?? '', line.slice(1), { env, encoding: 'utf8' });
     assert.equal(status, 3, stdout);
     const { result } = JSON.parse(stdout) as { result: { refused: unknown } };
-    assert.deepEqual(result.refused, [{ path: 'a.md', why: 'can’t be read' }]);
+    assert.deepEqual(result.refused, [
+      { path: 'a.md', reason: 'unreadable', why: 'can’t be read' },
+    ]);
     fs.chmodSync(join(a.root, 'a.md'), 0o644);
     const items = (await a.json(['list'])).result?.['items'] as readonly { path: string }[];
     assert.deepEqual(

@@ -32,6 +32,7 @@ const GUIDE = readFileSync(join(PROJECT, 'docs/guide/jobs.md'), 'utf8');
 const WORKERS = ['guide/workers.md', 'reference/jobs.md']
   .map((page) => readFileSync(join(PROJECT, 'docs', page), 'utf8'))
   .join('\n');
+const TRIGGER = / --(?:on|daily) /;
 /** A module whose `_start` does nothing. */
 const EMPTY_MODULE =
   '0061736d01000000010401600000030201000503010001071302066d656d6f72790200065f737461727400000a040102000b';
@@ -65,7 +66,7 @@ describe('the examples of jobs', function () {
     for (const name of readdirSync(EXAMPLES)) {
       copyFileSync(join(EXAMPLES, name), join(desk.root, name));
     }
-    for (const name of ['make', 'convert', 'my-agent', 'nightly.sh', 'deploy.sh']) {
+    for (const name of ['make', 'convert', 'my-agent', 'backup.sh', 'nightly.sh', 'deploy.sh']) {
       desk.write(name, `#!/bin/sh\necho "$@"\n${name === 'make' ? 'mkdir -p dist site\n' : ''}`);
       chmodSync(join(desk.root, name), 0o755);
     }
@@ -73,6 +74,7 @@ describe('the examples of jobs', function () {
       writeFileSync(join(desk.root, name), Buffer.from(EMPTY_MODULE, 'hex'));
     for (const path of ['party.md', 'photo.jpg', 'photos/a.jpg', 'photos/b.jpg', 'photos/c.txt'])
       desk.write(path, path);
+    for (const path of ['Makefile', 'src/app']) desk.write(path, '');
     desk.write('tasks/a.md', '---\nstatus: todo\ntitle: Write it\n---\n');
     desk.write('tasks/b.md', '---\nstatus: done\n---\n');
     desk.write('people.csv', 'name,note\r\nAda,"first, ""one"""\r\nBob,\r\n');
@@ -173,7 +175,8 @@ describe('the examples of jobs', function () {
   it('the guide’s script and lines work', async () => {
     desk.write('release.js', /cat > release\.js << 'END'\n(.*?\n)END\n/s.exec(GUIDE)![1]!);
     if (existsSync(join(desk.root, 'releases'))) await desk.json(['rm', 'releases']);
-    const lines = linesIn(GUIDE + MODULES);
+    // The guide's triggers need its other machines, so only `sessions.test.ts` runs them.
+    const lines = linesIn(GUIDE + MODULES).filter((line) => !TRIGGER.test(line));
     assert.ok(lines.length >= 6);
     const jobs = new Set<string>();
     for (const line of lines) jobs.add(await type(line));
@@ -232,7 +235,7 @@ describe('the examples of jobs', function () {
   });
 
   it('the examples of the help work one after the other', async () => {
-    const order = 'submit answer replay list show logs wait output retry cancel'.split(' ');
+    const order = 'submit answer approve replay list show logs wait output retry cancel'.split(' ');
     const commands = readdirSync(join(PROJECT, 'src/commands/job')).map((file) =>
       file.slice(0, -3),
     );
@@ -248,14 +251,15 @@ describe('the examples of jobs', function () {
     for (const name of ['test-linux', 'test-mac']) await type(`job submit --name ${name} -- true`);
     const jobs: string[] = [];
     for (const command of order) {
-      // The retried job must still run when it is cancelled.
-      if (command === 'retry') desk.write('nightly.sh', '#!/bin/sh\nexec sleep 600\n');
       for (const line of await helpExamples(command)) {
-        const job = await type(line);
-        if (command === 'submit' && !line.includes('--queue')) jobs.push(job);
+        const job = await type(line.replace('4kq7m2xw9c', 'HEAD'));
+        if (command === 'submit' && !line.includes('--queue') && !TRIGGER.test(line))
+          jobs.push(job);
       }
       if (command === 'answer') for (const job of jobs) await resultOf(job);
     }
+    await eventually('a run', async () => (await desk.run(['job', 'show', 'ci-1'])).status === 0);
+    await resultOf('ci-1');
     await eventually(
       'the cancellation',
       async () => (await show('nightly'))['state'] === 'cancelled',
