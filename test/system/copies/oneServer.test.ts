@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { splitWords } from '../../../src/core/text/shellWords.js';
+import { NOT_INSTALLED_TEXT } from '../../../src/node/ssh/hostLauncher.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { skip } from '../../support/skip.js';
 import { keygen, Sshd, whyNoSshd } from '../support/sshd.js';
@@ -64,14 +65,12 @@ describe('one SSH server with only Node.js', function () {
   });
 
   it('gets wn and a copy by the command that the error names', async () => {
-    // A tester's own wn in a folder such as /usr/local/bin would answer, so this one must come first.
-    const old = join(home, '.wn-program/wn.cjs');
-    fs.mkdirSync(dirname(old));
-    const error = { code: 'usage', message: 'unknown command: receive-copy' };
-    fs.writeFileSync(
-      old,
-      `console.log(JSON.stringify(process.argv[2] === '--version' ? { ok: true, result: { version: '0.1.0' } } : { ok: false, error: ${JSON.stringify(error)} }))`,
-    );
+    // A tester's own wn in a folder such as /usr/local/bin would answer. This file comes first in the
+    // search, and answers as a host without wn does.
+    const standIn = join(home, '.wn-program/wn.cjs');
+    fs.mkdirSync(dirname(standIn));
+    const answer = JSON.stringify(NOT_INSTALLED_TEXT);
+    fs.writeFileSync(standIn, `console.error(${answer}); process.exitCode = 127;`);
     const text = await desk.refuses(['clone', '.', url], 15, 'unreachable');
     assert.match(commands()[0] ?? '', /^wn receive-copy /);
     const { result } = await desk.json(hinted(text, /wn (clone .* --install)/));
