@@ -1,5 +1,5 @@
 /** Says in words what a trigger does, for `wn status`, the lists of jobs and the board. */
-import { deviceLabel, authorText, deviceAndMember } from '../../app/results/authorship.js';
+import { authorText, deviceAndMember } from '../../app/results/authorship.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { showWallTime } from '../../core/model/hlc.js';
@@ -15,6 +15,8 @@ import { triggerWaitText } from '../model/scheduling.js';
 import { diffSinceApproval, headsAmong, shortIdOf } from './revisions.js';
 import { isUnderWay, judgeTrigger, lastRunOf, type TriggerVerdict } from './verdict.js';
 import { capsInForce } from '../../app/rights/chains.js';
+import { CapHolderLookup, holderText } from '../../app/rights/holders.js';
+import { showId } from '../../core/model/ids.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
 import { isTrigger, type LoadedTrigger } from '../client/triggerFile.js';
 
@@ -133,17 +135,24 @@ function whyStopped(replica: Replica, { node, job, refusal, readMs }: LoadedTrig
   return say`it has stopped, because its owner ${owner} no longer has the right execute; to take it over, submit it again after: ${wn('job cancel', [job.name])}`;
 }
 
-/** The members whose commits would wait for an approval. */
+/** The members and tickets whose commits would wait for an approval. */
 export function writersWithoutExecute(
   replica: Replica,
   { node, readMs }: LoadedJob,
 ): readonly string[] {
+  const holders = new CapHolderLookup(replica);
   const names = capsInForce(replica)
     .filter((signed) => capAllowsFileChanges(signed))
+    // It only lets devices in, and never commits.
+    .filter(({ cap }) => holders.kindOf(cap.aud) !== 'recovery')
     .filter(
       ({ cap }) => !entryAuthorHadExecuteRight(replica, node, { author: cap.aud, timeMs: readMs }),
     )
-    .map(({ cap }) => deviceAndMember(replica, cap.aud).member ?? deviceLabel(replica, cap.aud));
+    .map(
+      ({ cap, id }) =>
+        deviceAndMember(replica, cap.aud).member ??
+        holderText({ ...holders.show(cap.aud), cap: showId(id) }),
+    );
   return [...new Set(names)].sort();
 }
 

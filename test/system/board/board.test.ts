@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import type {
@@ -198,7 +199,11 @@ describe('the board', function () {
   });
 
   it('says which port it can’t use, and what to do', async () => {
-    const text = await device.refuses(['board', '--port', browser.base.port], 2, 'usage');
+    // The port of this workspace's own board would only print a new address.
+    await using other = createServer().listen(0, '127.0.0.1');
+    await once(other, 'listening');
+    const { port } = other.address() as AddressInfo;
+    const text = await device.refuses(['board', '--port', String(port)], 2, 'usage');
     assert.match(text, /another program uses that port.*\n.*free port: --port N/);
   });
 

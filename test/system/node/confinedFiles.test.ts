@@ -16,7 +16,7 @@ const ALWAYS = [`${ROOT}/a.md`, `${SYSTEM}/tool`];
 const FILES = [
   ...ALWAYS,
   ...[KEY, '/srv/ann/.cargo/tool', '/srv/ann/.config/tool', `${SYSTEM}/passphrase`],
-  ...['/srv/salaries/pay.md', '/var/tmp/anchor/key', '/run/token'],
+  ...['/srv/salaries/pay.md', '/var/spool/anchor/key', '/run/token'],
 ];
 const READ_EACH = 'for file; do ! grep -qs text "$file" || echo "$file"; done';
 
@@ -26,7 +26,7 @@ describeInNamespace('the files of a confined command', () => {
 
   // `ip netns exec` has given this process mounts of its own.
   beforeEach(() => {
-    for (const folder of ['/run', '/var/tmp', '/srv', SYSTEM])
+    for (const folder of ['/run', '/var/spool', '/srv', SYSTEM])
       execFileSync('mount', ['-t', 'tmpfs', 'none', folder]);
     fs.mkdirSync(`${ROOT}/.wn`, { recursive: true });
     for (const file of FILES) {

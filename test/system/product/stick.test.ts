@@ -81,8 +81,8 @@ describe('a copy on a USB stick', function () {
     assert.equal(readFileSync(join(stick.root, 'a.md'), 'utf8'), 'one\n');
     const { result } = await stick.json(['pull'], 3);
     assert.deepEqual(result?.['unwritten'], [
-      { path: 'link', why: 'the disk keeps no links' },
-      { path: 'why?.md', why: 'the file system takes no such name' },
+      { path: 'link', reason: 'disk_error', why: 'the disk keeps no links' },
+      { path: 'why?.md', reason: 'disk_error', why: 'the file system takes no such name' },
     ]);
     stick.write('a.md', 'two\n');
     await stick.json(['commit'], 3);

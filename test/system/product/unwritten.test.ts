@@ -54,7 +54,11 @@ describe('what can’t be written out', function () {
     fs.rmSync(join(a.root, 'ro/gone'));
     await a.json(['commit']);
 
-    const waits = ['ro/f', 'ro/gone'].map((path) => ({ path, why: 'no permission' }));
+    const waits = ['ro/f', 'ro/gone'].map((path) => ({
+      path,
+      reason: 'disk_error',
+      why: 'no permission',
+    }));
     const pulled = await b.json(['pull'], 3);
     assert.deepEqual(pulled.result?.['unwritten'], waits);
     assert.equal(read(b, 'out'), 'o\n');
