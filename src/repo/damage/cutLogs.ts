@@ -109,6 +109,8 @@ async function lastSeqOnDisk(
   let last: number | null = null;
   for await (const item of store.scan(log, { from, acknowledged: held?.end })) {
     if (item.kind === 'commit') last = item.seq;
+    // The rebuild has cut each end that a crash explains, so this was a commit. The files may show it.
+    if (item.kind === 'torn') last = (last ?? held?.stored.seq ?? -1) + 1;
     if (item.kind !== 'damage') continue;
     const { from: first, to } = item.lost;
     last = to === null && !(await endsEarly(item.file)) ? first : (to ?? first) - 1;

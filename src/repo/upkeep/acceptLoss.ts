@@ -21,6 +21,8 @@ export function acceptLoss(replica: Replica, forgetFiles: () => Promise<void>): 
   return replica.transact(async () => {
     const { lacksCommits } = knownDamage;
     const healed = partlyHealedSegments(replica);
+    // A rebuild can't tell that a log lacks its end.
+    const damaged = knownDamage.state.segments.map(({ log }) => log);
     if (knownDamage.state.segments.length > 0 || knownDamage.isHistoryCut)
       refuseWithoutGenesis(replica);
     // The rebuild cuts the logs at their damage.
@@ -28,7 +30,7 @@ export function acceptLoss(replica: Replica, forgetFiles: () => Promise<void>): 
       await replica.renewAfterCut(() => stageSegments(ports.storage, [...healed.values()].flat()));
     else if (knownDamage.state.segments.length > 0) await replica.renewAfterCut();
     const cut = knownDamage.state.cutLogs.map(({ dev, epoch }) => logId(dev, epoch));
-    const logs = [...new Set([...cut, ...healed.keys()])];
+    const logs = [...new Set([...cut, ...damaged])];
     const streams = (await Promise.all(logs.map((log) => cutAtSignature(replica, log)))).flat();
     if (streams.length > 0)
       await replica.renewAfterCut(() => stageSegments(ports.storage, streams));

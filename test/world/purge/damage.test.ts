@@ -122,6 +122,38 @@ describe('damage and a purge', () => {
       assert.equal(ben.read('mine.md'), 'only here\n');
     }));
 
+  for (const [harm, next] of [
+    ['flipped', 'index is lost'],
+    ['flipped', 'index is rebuilt'],
+    ['flipped', 'loss is accepted'],
+    ['cut short', 'loss is accepted'],
+  ])
+    it(`keep the files of a last commit that is ${harm}, after the ${next}`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await setUp(world, 'folder');
+        ben.write('mine.md', 'only here\n');
+        ben.write('other.md', 'bring matches\n');
+        await ben.ok('commit', '-m', 'unsent');
+        const log = filesWith(ben.folder, 'only here').find((name) => name.includes('logs/'))!;
+        const file = join(ben.folder, log);
+        if (harm === 'flipped') flip(ben, 'only here');
+        else fs.truncateSync(file, fs.readFileSync(file).indexOf('only here'));
+        await ann.run('purge', 'keys.md', '--yes');
+        if (next === 'index is lost') fs.rmSync(join(ben.folder, '.wn/index'), { recursive: true });
+        if (next === 'index is rebuilt') await ben.run('reindex');
+        assert.equal((await ben.run('sync', '-m', 'first')).exit, 16);
+        assert.equal(ben.read('other.md'), 'bring matches\n');
+        await ben.ok('fsck', '--repair', '--accept-loss');
+        await ben.run('sync', '-m', 'again');
+        await assertWholeAndErased(ben);
+        assert.equal(ben.read('mine.md'), 'only here\n');
+        const files = filesWith(ben.folder, 'bring matches');
+        assert.notDeepEqual(
+          files.filter((name) => !name.includes('.wn/')),
+          [],
+        );
+      }));
+
   it('end with a sync if the purge had arrived before the index was lost', () =>
     inWorld(async (world) => {
       const { ann, ben } = await setUp(world, 'folder');
