@@ -11,6 +11,18 @@ declare const WebAssembly: { compile(bytes: Uint8Array): Promise<WebAssembly.Mod
 const MACHINES = 70;
 
 describe('the VM of an ended script', () => {
+  it('has stopped at once, also inside a new promise', async () => {
+    const pool = new QuickJsPool(
+      await WebAssembly.compile(await readFile(builtFile('quickjs.wasm'))),
+    );
+    const machine = await pool.take();
+    let questions = 0;
+    machine.script = { ...machine.script, isLate: () => ++questions > 0 };
+    const source = 'for (let i = 0; i < 9; i++) new Promise(() => { for (;;); })';
+    assert.throws(() => machine.vm.evalCode(source));
+    assert.equal(questions, 1);
+  });
+
   it('is used again with the memory of a new one, also if it was spare', async () => {
     const pool = new QuickJsPool(
       await WebAssembly.compile(await readFile(builtFile('quickjs.wasm'))),

@@ -253,6 +253,15 @@ describe('damage that a rebuild of the index meets', () => {
     });
   }
 
+  it('keeps the file of a last commit that no peer has', async () => {
+    const { ann } = await synced();
+    await commit(ann, 'unsent.md');
+    flipCommit(ann, await fileOf(ann, KINDS.tail), 0);
+    await rebuildToHeal(ann);
+    assert.equal(ann.replica.knownDamage.isHistoryCut, true);
+    assert.equal((await ann.work.updateFiles()).removed, 0);
+  });
+
   it('stays, if the peer has less than this copy had', async () => {
     const { world, ann, bea } = await synced();
     for (const name of ['five', 'six']) await commit(ann, `${name}.md`);
