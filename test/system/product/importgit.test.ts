@@ -357,7 +357,9 @@ describe('a Git repository', () => {
     const { refused } = await desk.partly('import', 'git', from, to);
     await desk.ok('-C', to, 'export', 'git', join(desk.root, 'out'));
     assert.deepEqual([contents(from), contents(theme)], before);
-    assert.deepEqual(refused, [{ path: 'theme', reason: 'not_imported', why: 'it is a submodule' }]);
+    assert.deepEqual(refused, [
+      { path: 'theme', reason: 'not_imported', why: 'it is a submodule' },
+    ]);
     assert.equal(contents(to)['a.md'], 'a\n');
   });
 
