@@ -30,7 +30,8 @@ describe('a storage that decides', function () {
     if (why !== null) skip(this, why);
     // Its runners and their Git server take minutes on a busy machine.
     this.timeout(3 * PRODUCT_TEST_MS);
-    const terms = { runners: 3, turns: 4, killEvery: 3, leaseS: 8, lateMsMax: 500 };
+    // On a busy machine, a shorter lease ends before its holder has drawn a number.
+    const terms = { runners: 3, turns: 4, killEvery: 3, leaseS: 24, lateMsMax: 500 };
     await runStorageLock({ server: 'Git', seed: SEED, ...terms });
   });
 

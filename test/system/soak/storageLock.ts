@@ -10,7 +10,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Seeded } from '../../sim/random.js';
 import { Device, discard, scratch } from '../../support/device.js';
 import { gitServer, whyNoGitServer } from '../../support/gitserver.js';
-import { assertMeasured } from '../../support/measured.js';
 import { finished, startWn } from '../../support/program.js';
 import { faultyProxy, type FaultyProxy } from '../support/faultyProxy.js';
 import { s3Server, whyNoS3Server } from '../support/s3server.js';
@@ -192,7 +191,7 @@ function check(lines: readonly string[], { faults }: FaultyProxy): string {
     drawn.every((number, at) => number > (drawn[at - 1] ?? 0)),
     `drawn: ${drawn.join()}`,
   );
-  assertMeasured(drawn.length >= holders.length / 2, `only ${drawn.length} holders drew a number`);
+  assert.ok(drawn.length >= holders.length / 2, `only ${drawn.length} holders drew a number`);
   const killed = lines.filter((line) => line.endsWith('killed')).length;
   return (
     `${holders.length} holders, one at a time, drew ${drawn.length} numbers, each once; ` +
