@@ -8,6 +8,7 @@ import { utf8 } from '../../core/bytes.js';
 import { readJsonList } from '../../core/encoding/jsonList.js';
 import type { CommitId } from '../../core/model/ids.js';
 import type { Path, Storage } from '../../core/ports.js';
+import type { History } from '../history/history.js';
 import type { LogMove } from './repeat.js';
 
 const MOVES = 'tree/moves';
@@ -38,6 +39,10 @@ export function forgetNotedMoves(storage: Storage): Promise<void> {
   return storage.remove(MOVES);
 }
 
-export function isFormerId(storage: Storage, id: CommitId): boolean {
-  return readJsonList(storage, FORMER_IDS).includes(id);
+/** True if the history has the commit, under this id or, after a move, under another. */
+export function holdsCommit(
+  { history, ports }: { readonly history: History; readonly ports: { readonly storage: Storage } },
+  id: CommitId,
+): boolean {
+  return history.find(id) !== null || readJsonList(ports.storage, FORMER_IDS).includes(id);
 }

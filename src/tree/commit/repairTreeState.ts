@@ -7,6 +7,7 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat } from '../../core/ports.js';
+import { holdsCommit } from '../../repo/forks/movesFile.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { segmentPath } from '../../repo/log/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -113,10 +114,18 @@ function filesAwaitingPurge(replica: Replica): readonly Pick<TreeEntry, 'node' |
     .filter(({ path }) => replica.view.entry(path) === null);
 }
 
-/** Once for each new or restored index, corrects the entries that files are ahead of. Needs the lock. */
+/**
+ * Once for each new or restored index, corrects the entries that files are ahead of, or that are ahead
+ * of the history. Such an index can't tell a log that was cut short from one that a crash has ended.
+ * Needs the lock.
+ */
 export async function checkAfterNewIndex(input: TrackedFolder): Promise<void> {
   const { replica, dir, state } = input;
   if (checkedNote(replica).get() !== null) return;
+  if (state.restsOnLostCommit((commit) => holdsCommit(replica, commit))) {
+    state.forgetEntries();
+    await repairTreeState(input);
+  }
   const put: TreeEntry[] = [];
   if (dir.list('')?.some(({ name }) => name !== '.wn') === true) {
     const find = await entryFinder(input, state.isMissing);

@@ -1,7 +1,7 @@
 /** Keeps the tree state in memory between the calls of one process, and never returns a damaged one. */
 import { rethrowIfBug } from '../../core/errors.js';
 import type { CommitId } from '../../core/model/ids.js';
-import { isFormerId } from '../../repo/forks/movesFile.js';
+import { holdsCommit } from '../../repo/forks/movesFile.js';
 import { withWriterLock } from '../../repo/lock.js';
 import { MountedDisks } from '../disks/mountedDisks.js';
 import type { ScanMemory } from '../scan/scanMemory.js';
@@ -129,8 +129,5 @@ export class TreeStateCache {
     return this.loaded;
   }
 
-  private readonly holds = (commit: CommitId): boolean => {
-    const { history, ports } = this.work.replica;
-    return history.find(commit) !== null || isFormerId(ports.storage, commit);
-  };
+  private readonly holds = (commit: CommitId): boolean => holdsCommit(this.work.replica, commit);
 }

@@ -93,6 +93,12 @@ export class TreeState {
   private journalChecksum = 0;
   /** The last commit that the journal names. */
   private lastCommit: CommitId | null = null;
+  /** The last commit that the snapshot includes. */
+  private snapshotCommit: CommitId | null = null;
+  /** The worknodes of the records that don't count, because the repository lacks their commits. */
+  private readonly skippedNodes = new Set<NodeId>();
+  /** True if a record without a commit has carried one of those worknodes on. */
+  private followsSkippedRecord = false;
   /** See `stampOfSnapshot`. */
   private snapshotStamp: string | null = null;
   /**
@@ -188,6 +194,22 @@ export class TreeState {
       return false;
     const journal = (await storage.read(JOURNAL, 0, this.goodBytes)) ?? NOTHING;
     return journal.length === this.goodBytes && storage.crc32(journal) === this.journalChecksum;
+  }
+
+  /**
+   * True if entries may describe what a commit did that the repository has lost since. The files then
+   * have the only copy of that work, and must not be brought up to date with the history.
+   */
+  restsOnLostCommit(holds: (commit: CommitId) => boolean): boolean {
+    const { snapshotCommit } = this;
+    return this.followsSkippedRecord || (snapshotCommit !== null && !holds(snapshotCommit));
+  }
+
+  /** Empties the state in memory. `replaceAll` must follow. */
+  forgetEntries(): void {
+    this.expect([]);
+    this.apply({ put: [], removed: [...this.entries.keys()] });
+    this.lastCommit = this.snapshotCommit = null;
   }
 
   private hasSameSnapshot(): boolean {
@@ -344,8 +366,9 @@ export class TreeState {
     const asked = force && this.journalBytes > 0;
     if (!this.needsCompaction && !long && !asked && !this.isOfEarlierVersion) return;
     if (this.intents.size + this.removals.size + this.leftovers.size > 0) return;
+    const { storage, snapshot, snapshotNumber, snapshotCommit } = this;
     await this.writeSnapshot([
-      summaryOf(this.storage, this.snapshot, this.snapshotNumber ?? this.lastNumber),
+      summaryOf(storage, snapshot, snapshotNumber ?? this.lastNumber, snapshotCommit),
     ]);
   }
 
@@ -362,7 +385,8 @@ export class TreeState {
   private async writeSnapshot(before: SnapshotLabel['snapshots']): Promise<void> {
     const { storage, lastNumber } = this;
     const snapshot = encodeSnapshot(this.entries);
-    const snapshots = [summaryOf(storage, snapshot, lastNumber), ...before];
+    const lastCommit = this.lastCommit ?? this.snapshotCommit;
+    const snapshots = [summaryOf(storage, snapshot, lastNumber, lastCommit), ...before];
     const invalidPaths = this.entries.invalidPaths();
     await writeLabel(storage, { length: snapshot.length, invalidPaths, snapshots });
     await storage.replace(SNAPSHOT, snapshot);
@@ -370,7 +394,10 @@ export class TreeState {
     await storage.remove(JOURNAL);
     this.journalBytes = this.goodBytes = this.journalChecksum = 0;
     this.snapshotStamp = stampOfSnapshot(storage);
+    this.snapshotCommit = lastCommit;
     this.lastCommit = null;
+    this.skippedNodes.clear();
+    this.followsSkippedRecord = false;
     this.lastRecord = NOTHING;
     this.snapshotNumber = lastNumber;
     this.journalNumber = null;
@@ -378,7 +405,7 @@ export class TreeState {
   }
 
   private readSnapshot(snapshot: Buffer, label: SnapshotLabel | null): void {
-    const [length, checksum] = summaryOf(this.storage, snapshot, 0);
+    const [length, checksum] = summaryOf(this.storage, snapshot, 0, null);
     const asLong = label?.snapshots.filter((each) => each[0] === length) ?? [];
     const summary = asLong.find((each) => each[1] === checksum);
     // Every version that writes labels with checksums also writes in tree order.
@@ -389,6 +416,7 @@ export class TreeState {
     }
     // A snapshot that its label doesn't name is an older one, or from a version without labels.
     this.snapshotNumber = summary?.[2] ?? ((label?.snapshots.length ?? 0) > 0 ? 0 : null);
+    this.snapshotCommit = summary?.[3] ?? null;
     this.isOfEarlierVersion ||= summary === undefined;
   }
 
@@ -428,16 +456,16 @@ export class TreeState {
       this.plan(asArray(parts[1], 'intents').map(decodeIntent), parts[2] as readonly string[]);
       return;
     }
-    const [, commit, removed, put] = parts;
+    const [, commit, removed, entries] = parts;
+    const put = asArray(entries, 'entries').map(decodeEntry);
     if (commit instanceof Uint8Array && !holds(toHex(commit))) {
       this.needsCompaction = true;
+      for (const { node } of put) this.skippedNodes.add(node);
       return;
     }
     if (commit instanceof Uint8Array) this.lastCommit = toHex(commit);
-    this.apply({
-      removed: asArray(removed, 'removed') as readonly string[],
-      put: asArray(put, 'entries').map(decodeEntry),
-    });
+    else this.followsSkippedRecord ||= put.some(({ node }) => this.skippedNodes.has(node));
+    this.apply({ removed: asArray(removed, 'removed') as readonly string[], put });
   }
 
   /** Every command reads the whole snapshot, so it is packed for speed. False if it is damaged. */

@@ -16,7 +16,7 @@ import { baseOfEntry, recordedOrCurrentBase, textOfBase, textOfEntry } from './e
 import { withCorrectedBase } from './recordedBase.js';
 import { currentBase } from './renderFile.js';
 import { sentencesMissingIn } from './staleSaveEvidence.js';
-import { isFormerId } from '../../repo/forks/movesFile.js';
+import { holdsCommit } from '../../repo/forks/movesFile.js';
 import { dropKeysOf, droppedNotesOf, ownMarkedSaves } from './droppedLines.js';
 import type { OldBufferSave } from './oldBuffer.js';
 import { textOnDisk } from './fileBytes.js';
@@ -65,9 +65,8 @@ export function isRestorable(note: StaleSaveNote): boolean {
   return note.kind === 'dropped' && (note.arrivals?.length ?? 0) > 0;
 }
 
-function isStored({ ports, history }: Replica, note: StaleSaveNote): boolean {
-  if (note.kind === 'dropped') return true;
-  return history.find(note.commit) !== null || isFormerId(ports.storage, note.commit);
+function isStored(replica: Replica, note: StaleSaveNote): boolean {
+  return note.kind === 'dropped' || holdsCommit(replica, note.commit);
 }
 
 /** An open note, with the present path of its file. */

@@ -154,6 +154,21 @@ describe('damage and a purge', () => {
         );
       }));
 
+  it('keep the files of a last commit that is cut short, after the index is lost', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 'folder');
+      ben.write('mine.md', 'only here\n');
+      await ben.ok('commit', '-m', 'unsent');
+      const log = filesWith(ben.folder, 'only here').find((name) => name.includes('logs/'))!;
+      const file = join(ben.folder, log);
+      fs.truncateSync(file, fs.readFileSync(file).indexOf('only here'));
+      await ann.run('purge', 'keys.md', '--yes');
+      fs.rmSync(join(ben.folder, '.wn/index'), { recursive: true });
+      await ben.ok('sync', '-m', 'again');
+      await assertWholeAndErased(ben);
+      assert.equal(ben.read('mine.md'), 'only here\n');
+    }));
+
   it('end with a sync if the purge had arrived before the index was lost', () =>
     inWorld(async (world) => {
       const { ann, ben } = await setUp(world, 'folder');
