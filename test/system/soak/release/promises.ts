@@ -109,6 +109,7 @@ export async function runLibraryTests({ folder }: BuiltRelease): Promise<void> {
       'oclif.manifest.json',
       'bin',
       'dist',
+      'scripts',
       'src',
       'test',
     ])
