@@ -12,6 +12,8 @@ import { SOAK_PLAN, type PlannedSoak } from './soakPlan.js';
 const ROOT = join(import.meta.dirname, '..');
 /** A short form that hangs must not hold up the rest of its set. */
 const SHORT_MS_MAX = 30 * 60_000;
+/** A patient one may get only a fraction of a core. */
+const PATIENT_SHORT_MS_MAX = 4 * SHORT_MS_MAX;
 
 interface SoakResult {
   readonly soak: string;
@@ -32,7 +34,7 @@ async function run({ soak, short, n, seed = 1, isPatient }: PlannedSoak): Promis
     // Without keys, wn asks the AWS command line, which would try a cloud's metadata address.
     env: { ...process.env, AWS_EC2_METADATA_DISABLED: 'true' },
     stdio: ['ignore', 'pipe', 'pipe'],
-    timeout: short === true ? SHORT_MS_MAX : undefined,
+    timeout: short !== true ? undefined : isPatient === true ? PATIENT_SHORT_MS_MAX : SHORT_MS_MAX,
   });
   if (isPatient === true) setPriority(child.pid!, constants.priority.PRIORITY_LOW);
   const output: Buffer[] = [];

@@ -167,9 +167,10 @@ function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 function show(value: unknown): string {
-  const text =
-    JSON.stringify(value, (_, part: unknown) => (typeof part === 'string' ? hide(part) : part)) ??
-    'nothing';
+  // A server's place depends on the scratch folder, so it would give each run another hash.
+  const steady = (key: string, part: unknown): unknown =>
+    typeof part !== 'string' ? part : key === 'place' ? '[PLACE]' : hide(part);
+  const text = JSON.stringify(value, steady) ?? 'nothing';
   if (text.length <= VALUE_CHARS_MAX) return text;
   return `${text.slice(0, 40)}… #${createHash('sha256').update(text).digest('hex').slice(0, 8)}`;
 }
