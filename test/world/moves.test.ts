@@ -1,6 +1,7 @@
 /** Moves the decisions between all kinds of places, while devices draw numbers. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { STRONG_TICK_MS } from '../../src/consensus/limits.js';
 import { ALL_ROUNDS, firstSeeds } from '../support/seed.js';
 import { inWorld, loadWorld } from './load.js';
 import { OPERATOR_FAULTS } from './simulation/plantedFaults.js';
@@ -120,6 +121,8 @@ async function checkMove(world: SimWorld, from: Kind, to: Kind): Promise<void> {
   await team.draw(ben);
   ben.write('after.md', 'Written after the move.\n');
   await ben.ok('sync', '-m', 'after');
+  // A voter that doesn't lead hears of a decision one tick later. Until then, a join there exits with 3.
+  await world.advance(2 * STRONG_TICK_MS);
   await team.draw(await team.join('late', oldTicket, '--as', 'late', '--via', next.address));
   const cat = await team.join(
     'cat',
