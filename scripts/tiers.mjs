@@ -48,6 +48,7 @@ export const ALWAYS_IN_GATE = Object.values({
     'world/group/restoredAnchor',
     'world/group/voidDecisions',
     'world/lockQueue',
+    'world/lostCommit',
     'world/members/moreRights',
     'world/runner/routes',
   ],
