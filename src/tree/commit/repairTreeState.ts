@@ -30,6 +30,8 @@ import { wasBody } from './uniteCopies.js';
 
 const LAST_RECORD = 'treeRecord';
 const REPAIRED = 'rebuilt the record of the working directory, which was damaged or out of date';
+const LOST_COMMITS =
+  'this copy’s history has lost its last commits. What they added is still in your files, and counts as uncommitted. What they removed or renamed may come back, unless a remote has those commits. Check your files';
 
 function checkedNote(replica: Replica): ReturnType<Replica['note']> {
   return replica.note('tree checked', { untilReboot: true });
@@ -75,7 +77,7 @@ export async function catchUpOutdatedIndex(replica: Replica, state: TreeState): 
 }
 
 /** Gives each file the entry of the version that it holds. Changes no file. Needs the lock. */
-export async function repairTreeState(input: TrackedFolder): Promise<void> {
+export async function repairTreeState(input: TrackedFolder, message = REPAIRED): Promise<void> {
   const { replica, dir, state } = input;
   const entries = new Map<string, TreeEntry>();
   const find = await entryFinder(input, true);
@@ -98,7 +100,7 @@ export async function repairTreeState(input: TrackedFolder): Promise<void> {
   await replica.flush(null);
   await state.replaceAll([...entries.values()]);
   noteLastRecord(replica, state);
-  replica.ports.onRepair?.(REPAIRED);
+  replica.ports.onRepair?.(message);
 }
 
 /** An order that comes with the strong log deletes its files before anybody has read it. */
@@ -122,10 +124,8 @@ function filesAwaitingPurge(replica: Replica): readonly Pick<TreeEntry, 'node' |
 export async function checkAfterNewIndex(input: TrackedFolder): Promise<void> {
   const { replica, dir, state } = input;
   if (checkedNote(replica).get() !== null) return;
-  if (state.restsOnLostCommit((commit) => holdsCommit(replica, commit))) {
-    state.forgetEntries();
-    await repairTreeState(input);
-  }
+  if (state.forgetLostCommits((commit) => holdsCommit(replica, commit)))
+    await repairTreeState(input, LOST_COMMITS);
   const put: TreeEntry[] = [];
   if (dir.list('')?.some(({ name }) => name !== '.wn') === true) {
     const find = await entryFinder(input, state.isMissing);

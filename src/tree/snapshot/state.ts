@@ -36,6 +36,7 @@ import { TreeEntries } from './entries.js';
 import { hasPackedInvalidFlag, packEntry, unpackEntry, type TreeEntry } from './entry.js';
 import { PackedEntries } from './packedEntries.js';
 import { NodePaths } from './nodePaths.js';
+import { SkippedRecords } from './skippedRecords.js';
 import {
   LABEL_PATH,
   readLabel,
@@ -95,10 +96,7 @@ export class TreeState {
   private lastCommit: CommitId | null = null;
   /** The last commit that the snapshot includes. */
   private snapshotCommit: CommitId | null = null;
-  /** The worknodes of the records that don't count, because the repository lacks their commits. */
-  private readonly skippedNodes = new Set<NodeId>();
-  /** True if a record without a commit has carried one of those worknodes on. */
-  private followsSkippedRecord = false;
+  private readonly skippedRecords = new SkippedRecords((node) => this.entryOf(node));
   /** See `stampOfSnapshot`. */
   private snapshotStamp: string | null = null;
   /**
@@ -197,19 +195,23 @@ export class TreeState {
   }
 
   /**
-   * True if entries may describe what a commit did that the repository has lost since. The files then
-   * have the only copy of that work, and must not be brought up to date with the history.
+   * Drops the entries that may describe what a commit did that the repository has lost since. The files
+   * then have the only copy of that work, and must not be brought up to date with the history. True
+   * if there were any; `replaceAll` must follow then.
    */
-  restsOnLostCommit(holds: (commit: CommitId) => boolean): boolean {
-    const { snapshotCommit } = this;
-    return this.followsSkippedRecord || (snapshotCommit !== null && !holds(snapshotCommit));
-  }
-
-  /** Empties the state in memory. `replaceAll` must follow. */
-  forgetEntries(): void {
-    this.expect([]);
-    this.apply({ put: [], removed: [...this.entries.keys()] });
-    this.lastCommit = this.snapshotCommit = null;
+  forgetLostCommits(holds: (commit: CommitId) => boolean): boolean {
+    const { snapshotCommit, entries } = this;
+    const isSnapshotLost = snapshotCommit !== null && !holds(snapshotCommit);
+    const corrections = this.skippedRecords.corrections();
+    if (!isSnapshotLost && corrections.size === 0) return false;
+    const lost = [...entries.values()].filter(
+      ({ node }) => isSnapshotLost || corrections.has(node),
+    );
+    this.apply({ put: [], removed: lost.map(({ path }) => path) });
+    if (isSnapshotLost) this.lastCommit = this.snapshotCommit = null;
+    const earlier = isSnapshotLost ? [] : [...corrections.values()];
+    this.expect(earlier.flatMap((entry) => (entry && !entries.has(entry.path) ? entry : [])));
+    return true;
   }
 
   private hasSameSnapshot(): boolean {
@@ -396,8 +398,7 @@ export class TreeState {
     this.snapshotStamp = stampOfSnapshot(storage);
     this.snapshotCommit = lastCommit;
     this.lastCommit = null;
-    this.skippedNodes.clear();
-    this.followsSkippedRecord = false;
+    this.skippedRecords.clear();
     this.lastRecord = NOTHING;
     this.snapshotNumber = lastNumber;
     this.journalNumber = null;
@@ -460,11 +461,11 @@ export class TreeState {
     const put = asArray(entries, 'entries').map(decodeEntry);
     if (commit instanceof Uint8Array && !holds(toHex(commit))) {
       this.needsCompaction = true;
-      for (const { node } of put) this.skippedNodes.add(node);
+      this.skippedRecords.skip(put);
       return;
     }
     if (commit instanceof Uint8Array) this.lastCommit = toHex(commit);
-    else this.followsSkippedRecord ||= put.some(({ node }) => this.skippedNodes.has(node));
+    else this.skippedRecords.follow(put);
     this.apply({ removed: asArray(removed, 'removed') as readonly string[], put });
   }
 
