@@ -31,7 +31,7 @@ import { wasBody } from './uniteCopies.js';
 const LAST_RECORD = 'treeRecord';
 const REPAIRED = 'rebuilt the record of the working directory, which was damaged or out of date';
 const LOST_COMMITS =
-  'this copy’s history has lost its last commits. What they added is still in your files, and counts as uncommitted. What they removed or renamed may come back, unless a remote has those commits. Check your files';
+  'this copy’s history has lost its last commits. Content that only your files have is kept, and counts as uncommitted. Files may return to an earlier name or version, and deleted ones may come back, so check your latest changes';
 
 function checkedNote(replica: Replica): ReturnType<Replica['note']> {
   return replica.note('tree checked', { untilReboot: true });
