@@ -71,6 +71,8 @@ export class CommitAuthor {
    * claims. Mutable, because each line of a batch may give its own token.
    */
   tokens: readonly number[] = [];
+  /** The last commit by which this process has changed a worknode. Other processes write the same log. */
+  lastChange: CommitRef | null = null;
 
   constructor(
     private readonly replica: ReplicaState,
@@ -293,11 +295,13 @@ export class CommitAuthor {
     for (const groups of moreMarks) make(groups, 'part');
     const parts = draft.commits().toReversed();
     if (!folds) draft.dropOps();
+    const changesNode = draft.targets.values().some((node) => node !== null);
     for (let part = parts.pop(); part !== undefined; part = parts.pop()) {
       // The copy reads a spooled group once.
       const groups = folds ? part : part.map((group) => ({ ...group }));
       const commit =
         parts.length > 0 ? make(groups, 'part') : make([...groups, ...marks], 'change');
+      if (changesNode) this.lastChange = { log: commit.log, seq: commit.header.seq };
       yield { commit, groups };
     }
   }

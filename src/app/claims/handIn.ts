@@ -3,7 +3,7 @@ import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { targetOf } from '../../core/model/op.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { commitsBeyond, frontierNow, type Frontier } from '../../repo/history/api.js';
+import { commitsBeyond, frontierNow, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
@@ -16,52 +16,59 @@ import { releaseClaim, renewClaim, requireClaimedNode } from './claims.js';
 import { skipTask } from './skippedTasks.js';
 import type { SharedReplica } from '../../sync/shared.js';
 
-/** True if this device has changed files in commits that no request has named. */
-export function hasWorkToHandIn(replica: Replica): boolean {
-  return hasOwnChangesAfter(replica, replica.strong.handedIn.frontier);
-}
-
-/** Leaves out commits that change no file, such as the one with a strong commit's message. */
-function hasOwnChangesAfter({ history, fold, device }: Replica, before: Frontier): boolean {
+/**
+ * True if this device has changed files in commits that no request has named. Leaves out commits that
+ * change no file, such as the one with a strong commit's message.
+ */
+export function hasWorkToHandIn({ history, fold, device, strong }: Replica): boolean {
   const own = [...frontierNow(history)].filter(([log]) => history.log(log)?.dev === device);
-  for (const ref of commitsBeyond(history, new Map(own), before)) {
+  for (const ref of commitsBeyond(history, new Map(own), strong.handedIn.frontier)) {
     const groups = fold.groups.of(history.commit(ref));
     if (groups.some((group) => group?.ops.some((op) => targetOf(op) !== null))) return true;
   }
   return false;
 }
 
-/** Returns a function that sends the changes which this device has committed since this call. */
+/**
+ * Returns a function that sends the changes which this process has committed since this call. Another
+ * process, such as a worker, may commit in the same copy after the claim's end, and that is no failure.
+ */
 export function prepareHandIn(
   group: ConsensusClient,
   token: number,
   timeoutMs: number,
 ): () => Promise<void> {
-  const { replica } = group.repository;
-  const before = frontierNow(replica.history);
+  const { author } = group.repository.replica;
+  const before = author.lastChange;
   return async () => {
-    if (hasOwnChangesAfter(replica, before)) await handInCommits(group, token, timeoutMs);
+    const last = author.lastChange;
+    if (last !== null && last !== before) await handInCommits(group, last, token, timeoutMs);
   };
 }
 
 /**
- * Sends the commits that were just made under a claim, with a renewal. Throws `partly` if that fails,
- * even if the claim has ended meanwhile: `fenced` would tell a script that nothing was changed.
+ * Sends the commits up to `last`, which were made under a claim, with a renewal. Throws `partly` if that
+ * fails, even if the claim has ended meanwhile: `fenced` would tell a script that nothing was changed.
  */
 async function handInCommits(
   group: ConsensusClient,
+  last: CommitRef,
   token: number,
   timeoutMs: number,
 ): Promise<void> {
   const { replica } = group.repository;
-  if (!hasWorkToHandIn(replica)) return;
+  // The repair of a fork may have moved the commits to another log.
+  const isHandedIn = (): boolean =>
+    (replica.author.log === last.log && replica.strong.handedIn.seqOf(last.log) >= last.seq) ||
+    !hasWorkToHandIn(replica);
+  if (isHandedIn()) return;
   try {
     const held = claimOn(replica, await requireClaimedNode(group, token, timeoutMs));
     await renewClaim(group, token, { leaseMs: held!.leaseMs, timeoutMs, handsIn: true });
   } catch (error) {
     const { code, message } = rethrowIfBug(error);
     // The group may have accepted the renewal before the claim ended.
-    if (code === 'fenced' && !hasWorkToHandIn(replica)) return;
+    if (code === 'fenced' && isHandedIn()) return;
     const next =
       code === 'fenced'
         ? say`the next holder may have begun without the commit; to send it anyway: ${wn('sync', { token: null })}`

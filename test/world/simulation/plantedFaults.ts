@@ -117,7 +117,7 @@ export const RARE_FAULTS: Readonly<Record<string, KnownFault>> = {
   },
   'a commit under a token that isn’t handed in': {
     file: 'app/claims/handIn.ts',
-    pattern: 'if (!hasWorkToHandIn(replica)) return;',
+    pattern: 'if (isHandedIn()) return;',
     replacement: 'return;',
     symptom: /property 5: with the claim/,
   },
