@@ -183,13 +183,17 @@ describe('a job’s record', () => {
       assert.equal((await build('good')).exit, 0);
     }));
 
-  it('takes no link that leads out of the outputs', function () {
+  it('takes a link out of the outputs only if it leads to a committed file', function () {
     needs(this, 'symlinks');
     return inWorld(async (world) => {
-      const { ann, build } = await withSources(world, { 'src/a': 'A\n', notes: 'N\n' });
+      const { ann, build, folderWith } = await withSources(world, { 'src/a': 'A\n' });
       fs.symlinkSync('../notes', join(ann.folder, 'src/link'));
       await ann.ok('sync', '-m', 'link');
       assert.match((await build('one')).failure!.message, /dist\/link can’t be kept: it is a link/);
+      ann.write('notes', 'N\n');
+      await ann.ok('sync', '-m', 'notes');
+      assert.equal((await build('two')).exit, 0);
+      assert.equal(fs.readlinkSync(join(await folderWith('two'), 'dist/link')), '../notes');
     });
   });
 
