@@ -7,22 +7,20 @@ import { isWithinScope } from '../caps/attenuate.js';
 import { encodeCap, isRunnerCap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
 import { withoutRecoveryProof } from '../caps/recoveryProof.js';
 import { toHex } from '../core/bytes.js';
-import { wn } from '../core/hints/commandLine.js';
 import { type Commit, type CommitKind } from '../core/model/commit.js';
 import type { Signer } from '../core/model/crypto.js';
 import { entryMarkSalt } from '../core/model/entryMark.js';
 import { makeReadableCommit, type ReadableCommit } from '../core/model/gate.js';
-import { assert, WnError } from '../core/errors.js';
-import { hlcFromMs, hlcMs, nextHlc, showTime, showWallTime } from '../core/model/hlc.js';
+import { assert } from '../core/errors.js';
 import { logId, type CapId, type Epoch, type LogId, type NodeId } from '../core/model/ids.js';
-import { CAP_GRANTS_PER_COMMIT_MAX, CLOCK_AHEAD_MAX_MS, DEPS_MAX } from '../core/limits.js';
+import { CAP_GRANTS_PER_COMMIT_MAX, DEPS_MAX } from '../core/limits.js';
 import type { Op } from '../core/model/op.js';
-import { say } from '../core/phrase.js';
 import type { TextOpId } from '../crdt/text/op.js';
 import { isWithinValidityPeriod } from './rights/authority.js';
 import { denied } from './rights/denied.js';
 import { Draft, lastTextOpsIn, markGroup, type EncodedOpGroup } from './draft.js';
 import { DraftRights } from './rights/draftRights.js';
+import { nextCommitTime } from './commitTime.js';
 import { modestCaps } from './modestCaps.js';
 import { marksOfOwnChange } from './fold/ownMarks.js';
 import { strongIndexSeenAt } from './fold/seen.js';
@@ -378,7 +376,7 @@ export class CommitAuthor {
     folds = true,
   ): Commit {
     const { replica } = this;
-    const { history, ports } = replica;
+    const { history } = replica;
     const log = this.writingLog();
     const record = history.log(log);
     assert(record !== null, 'this copy’s own log must be in the index before it gets a commit');
@@ -386,7 +384,7 @@ export class CommitAuthor {
     const prev = before === null ? null : record.stored.id || (history.record(before)?.id ?? null);
     const ids = deps.map((ref) => history.record(ref)?.id ?? '').sort();
     const past = before?.log === log || before === null ? deps : [before, ...deps];
-    const hlc = this.nextTime(past, ports.clock.wallMs());
+    const hlc = nextCommitTime(replica, log, past);
     const seq = record.stored.seq + 1;
     const { dev, epoch } = record;
     const commit = this.allowed(groups, actAs, folds, (cap) =>
@@ -442,27 +440,6 @@ export class CommitAuthor {
     const nowMs = ports.clock.wallMs();
     for (const { id } of authority.actingCaps(device, nowMs)) yield id;
     for (const { id } of authority.capsInForce(device, nowMs)) yield id;
-  }
-
-  private nextTime(past: readonly CommitRef[], nowMs: number): bigint {
-    const { history } = this.replica;
-    const own = history.log(this.writingLog())?.stored.lastTime ?? 0n;
-    const greatest = past.reduce((max, ref) => {
-      const time = history.lastTimeOf(ref);
-      return time > max ? time : max;
-    }, own);
-    const hlc = nextHlc(nowMs, greatest);
-    if (hlcMs(hlc) <= nowMs + CLOCK_AHEAD_MAX_MS) return hlc;
-    const until = showTime(hlc - hlcFromMs(CLOCK_AHEAD_MAX_MS));
-    const now = showWallTime(nowMs);
-    // If the genesis commit itself is in the future, setting commits aside can't help.
-    refuseFutureGenesis(this.replica, until);
-    const message = `this clock says ${now}, but the newest commit here is from ${showTime(hlc)}`;
-    throw new WnError('clock', message, {
-      safe: 'nothing was changed',
-      hint: say`correct this clock, then run the command again (if the clock is right, wait until ${until}, or run: ${wn('commit', { 'trust-clock': true })})`,
-      details: { until },
-    });
   }
 
   /** Ensures that this copy has a log that no other copy writes. */
